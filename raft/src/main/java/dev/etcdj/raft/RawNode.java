@@ -410,8 +410,7 @@ public final class RawNode {
         of.next(),
         of.state().toString(),
         of.recentlyActive(),
-        raft.members().isLearner(of.id()),
-        of.silentTicks());
+        raft.members().isLearner(of.id()));
   }
 
   /// The state machine itself, for tests of this package.

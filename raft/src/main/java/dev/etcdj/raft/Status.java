@@ -16,15 +16,8 @@ public record Status(
     Map<Long, ProgressView> progress) {
 
   /// How far one member is, as the leader knows.
-  ///
-  /// @param silentTicks since it last responded
   public record ProgressView(
-      long match,
-      long next,
-      String state,
-      boolean recentActive,
-      boolean learner,
-      long silentTicks) {
+      long match, long next, String state, boolean recentActive, boolean learner) {
     /// Whether the leader sends it entries without waiting for responses.
     public boolean isReplicating() {
       return state.equals(ProgressState.REPLICATE.toString());

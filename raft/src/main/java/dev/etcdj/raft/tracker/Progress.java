@@ -70,7 +70,7 @@ public final class Progress {
     silentTicks = active ? 0 : silentTicks;
   }
 
-  public long silentTicks() {
+  long silentTicks() {
     return silentTicks;
   }
 

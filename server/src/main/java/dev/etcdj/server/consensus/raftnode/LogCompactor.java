@@ -42,8 +42,12 @@ public final class LogCompactor {
   /// window is often full for a moment, and each response would otherwise start a read.
   private static final long MAX_UNSENT_BYTES = 4 << 20;
 
-  /// The receiver of a snapshot loses its place after this silence, 30 s by default (LIM-31).
-  private static final int RECEIVER_SILENCE_TICKS = 300;
+  /// The receiver of a snapshot keeps its place until it has been near or silent for this long
+  /// (LIM-31). It acknowledges the snapshot before the install, during which it falls behind again.
+  private static final long RECEIVER_NANOS = 30_000_000_000L;
+
+  /// @param index one that the snapshot contains
+  private record Receiver(long index, long keptUntilNanos) {}
 
   /// How much of the log is kept.
   ///
@@ -76,8 +80,8 @@ public final class LogCompactor {
   private final Storage storage;
   private final Limits limits;
 
-  /// For the receiver of a snapshot, an index that the snapshot contains, until it has caught up.
-  private final Map<Long, Long> snapshotIndexes = new HashMap<>();
+  /// The followers that were sent a snapshot lately, by their IDs.
+  private final Map<Long, Receiver> receivers = new HashMap<>();
 
   private Consumer<Input> answers = _ -> {};
 
@@ -128,15 +132,31 @@ public final class LogCompactor {
     // As in etcd, a small --snapshot-count also makes followers need a snapshot sooner.
     if (index - lastCompaction > Math.min(limits.compactionInterval, limits.snapshotCount)) {
       lastCompaction = index;
-      log.compact(Math.min(index - limits.catchupEntries, firstNeededIndex() - 1));
+      log.compact(
+          Math.min(index - limits.catchupEntries, firstNeededIndex(node.status().progress()) - 1));
     }
   }
 
-  void tick() {
+  void tick(long nowNanos) {
     log.tick();
     freeMemory();
     compactUnreplayable();
-    retainSegments();
+    Map<Long, ProgressView> progress = node.status().progress();
+    expireReceivers(progress, nowNanos);
+    retainSegments(progress);
+  }
+
+  private void expireReceivers(Map<Long, ProgressView> progress, long nowNanos) {
+    receivers.keySet().retainAll(progress.keySet());
+    progress.forEach(
+        (id, member) -> {
+          long index = snapshotIndex(id);
+          boolean isBehind = member.match() < index || !isNear(member.match());
+          if (index > 0 && isBehind && member.recentActive()) {
+            receivers.put(id, new Receiver(index, nowNanos + RECEIVER_NANOS));
+          }
+        });
+    receivers.values().removeIf(receiver -> nowNanos - receiver.keptUntilNanos >= 0);
   }
 
   private void freeMemory() {
@@ -155,7 +175,7 @@ public final class LogCompactor {
     long through = unreplayable;
     for (Map.Entry<Long, ProgressView> member : node.status().progress().entrySet()) {
       long match = member.getValue().match();
-      long snapshotIndex = snapshotIndexes.getOrDefault(member.getKey(), 0L);
+      long snapshotIndex = snapshotIndex(member.getKey());
       if (match < snapshotIndex || member.getValue().isReplicating()) {
         through = Math.min(through, Math.max(match, snapshotIndex));
       }
@@ -191,7 +211,7 @@ public final class LogCompactor {
       return;
     }
     lastCheckpoint = checkpoint.index();
-    retainSegments();
+    retainSegments(node.status().progress());
     pump.mark(
         checkpoint,
         () -> {
@@ -208,17 +228,17 @@ public final class LogCompactor {
   }
 
   /// A snapshot is on its way to a follower.
-  void snapshotLeaves(long to) {
-    snapshotIndexes.put(to, log.applied());
+  void snapshotLeaves(long to, long nowNanos) {
+    receivers.put(to, new Receiver(log.applied(), nowNanos + RECEIVER_NANOS));
   }
 
   void snapshotFailed(long to) {
-    snapshotIndexes.remove(to);
+    receivers.remove(to);
   }
 
   /// Repeats a retention at each tick, because the WAL then checks the free disk space again.
-  private void retainSegments() {
-    long needed = firstNeededIndex();
+  private void retainSegments(Map<Long, ProgressView> progress) {
+    long needed = firstNeededIndex(progress);
     Retention before = retention;
     retention =
         needed < lastCheckpoint
@@ -230,26 +250,28 @@ public final class LogCompactor {
   }
 
   /// The first entry that is worth keeping for a follower; `Long.MAX_VALUE` for none.
-  private long firstNeededIndex() {
-    Map<Long, ProgressView> progress = node.status().progress();
-    snapshotIndexes.keySet().retainAll(progress.keySet());
+  private long firstNeededIndex(Map<Long, ProgressView> progress) {
     long first = Long.MAX_VALUE;
     for (Map.Entry<Long, ProgressView> member : progress.entrySet()) {
-      long id = member.getKey();
-      long match = member.getValue().match();
-      long held = Math.max(match, snapshotIndexes.getOrDefault(id, 0L));
-      boolean isNear = held >= log.applied() - limits.catchupEntries;
+      long held = Math.max(member.getValue().match(), snapshotIndex(member.getKey()));
       if (held + 1 >= log.firstIndex()
-          && (isNear
-              || snapshotIndexes.containsKey(id)
+          && (isNear(held)
+              || receivers.containsKey(member.getKey())
               || storage.storeBytes.getAsLong() >= LARGE_STORE_BYTES)) {
         first = Math.min(first, held + 1);
       }
-      if ((isNear && match == held) || member.getValue().silentTicks() > RECEIVER_SILENCE_TICKS) {
-        snapshotIndexes.remove(id);
-      }
     }
     return first;
+  }
+
+  private boolean isNear(long match) {
+    return match >= log.applied() - limits.catchupEntries;
+  }
+
+  /// An index of the snapshot that the follower was sent lately; 0 for none.
+  private long snapshotIndex(long id) {
+    Receiver receiver = receivers.get(id);
+    return receiver == null ? 0 : receiver.index;
   }
 
   /// Whether a leader must apply entries before it takes more proposals.

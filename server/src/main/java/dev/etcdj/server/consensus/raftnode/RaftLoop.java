@@ -220,7 +220,7 @@ public final class RaftLoop implements Agent, RaftHandle {
     leaderLoss.tick();
     snapshotRetries.tick();
     pump.tick();
-    logCompactor.tick();
+    logCompactor.tick(now);
     syncStallNanos = pump.syncStallNanos(now);
     return true;
   }
@@ -340,7 +340,7 @@ public final class RaftLoop implements Agent, RaftHandle {
   }
 
   private void snapshotLeaves(long to) {
-    logCompactor.snapshotLeaves(to);
+    logCompactor.snapshotLeaves(to, nanoClock.getAsLong());
     snapshotRetries.sending(to);
   }
 

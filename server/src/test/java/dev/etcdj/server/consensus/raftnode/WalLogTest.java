@@ -128,11 +128,38 @@ class WalLogTest {
     node.sync();
     assertEquals(meanwhile, catchUp(snapshotIndex).subList(0, meanwhile.size()));
 
-    node.tick(1);
+    passSeconds(30);
     node.loop.reportUnreachable(3);
     node.apply();
     write(200, 1_000);
     assertInstanceOf(Message.InstallSnapshot.class, afterHeartbeat().getFirst());
+  }
+
+  /// It acknowledges the snapshot at once, and takes few entries during the install.
+  @Test
+  void theReceiverOfAQuickSnapshotMayFallBehindWhileItInstalls() {
+    lead(10);
+    write(200, 10);
+    assertInstanceOf(Message.InstallSnapshot.class, afterHeartbeat().getFirst());
+    long snapshotIndex = node.log.lastIndex();
+    acknowledge(3, snapshotIndex);
+    passSeconds(20);
+    node.loop.reportUnreachable(3);
+    List<Entry> meanwhile = write(200, 10);
+    for (int second = 0; second < 60; second++) {
+      afterHeartbeat();
+      passSeconds(1);
+    }
+    meanwhile.addAll(write(200, 10));
+    assertEquals(meanwhile, catchUp(snapshotIndex));
+  }
+
+  /// Each second has one tick, in which member 2 responds.
+  private void passSeconds(int seconds) {
+    for (int second = 0; second < seconds; second++) {
+      node.nanos += 1_000_000_000L;
+      acknowledge(2, node.log.lastIndex());
+    }
   }
 
   @Test
@@ -143,10 +170,7 @@ class WalLogTest {
     long snapshotIndex = node.log.lastIndex();
     write(200, 10);
     assertTrue(node.walLog.firstIndex() <= snapshotIndex + 1);
-    for (int tick = 0; tick <= 300; tick++) {
-      node.tick(1);
-      acknowledge(2, node.log.lastIndex());
-    }
+    passSeconds(60);
     write(200, 10);
     assertTrue(node.walLog.firstIndex() > snapshotIndex + 200);
   }
