@@ -67,9 +67,18 @@ final class Segments {
 
   /// Kept segments leave as much of the disk free as they take, and two more segments besides.
   private boolean mayKeep(int count, Retention retention) {
-    long bytes = count * config.segmentBytes();
-    return bytes <= retention.maxBytes()
+    long bytes = open.stream().limit(count).mapToLong(Segments::sizeOf).sum();
+    return bytes <= Math.min(retention.maxBytes(), config.maxRetainedBytes())
         && FullDisk.look(files, directory, bytes + 2 * config.segmentBytes()) == null;
+  }
+
+  /// The last append of a segment may reach far beyond [WalConfig#segmentBytes].
+  private static long sizeOf(Segment segment) {
+    try {
+      return segment.file().size();
+    } catch (IOException failure) {
+      throw new StorageException(segment.path(), -1, "cannot be measured", failure);
+    }
   }
 
   /// Each deletion is durable before the next one begins, because a crash must not leave a gap in

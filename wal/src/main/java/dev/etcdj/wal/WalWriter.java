@@ -66,6 +66,8 @@ public final class WalWriter implements AutoCloseable {
     this.wake = wake;
     this.onFailure = onFailure;
     wal.report(metrics);
+    // Segments that the last run has retained would otherwise stay until the next checkpoint.
+    releaseIndex.set(wal.durableSnapshotIndex());
   }
 
   /// Receives the one failure after which nothing can be promised any more.

@@ -173,14 +173,35 @@ class WalReaderTest {
     assertEquals(17, wal.reader().firstIndex(), "the first entry of the segment with entry 19");
 
     release(100, new Retention(20, 6 * SEGMENT_BYTES));
-    assertEquals(2 + 6, segments().size());
+    assertEquals(2 + 5, segments().size(), "each has grown beyond its preallocated size");
 
     files.leaveFree(5 * SEGMENT_BYTES);
     release(100, new Retention(20, Long.MAX_VALUE));
-    assertTrue(segments().size() < 2 + 6 && segments().size() > 2, segments().toString());
+    assertTrue(segments().size() < 2 + 5 && segments().size() > 2, segments().toString());
 
     release(100, Retention.NONE);
     assertEquals(2, segments().size());
+  }
+
+  @Test
+  void aRestartDeletesWhatWasRetained() throws IOException {
+    append(1, 1, 100, 100);
+    snapshot(100, 1, null);
+    release(100, new Retention(20, Long.MAX_VALUE));
+    reopen();
+    release(0, Retention.NONE);
+    assertEquals(2, segments().size());
+  }
+
+  @Test
+  void theConfigurationBoundsEveryRetention() throws IOException {
+    wal.close();
+    WalConfig small = new WalConfig(SEGMENT_BYTES, false, 2, 2 * SEGMENT_BYTES);
+    wal = Wal.open(files, DIR, small, Long.MAX_VALUE).wal();
+    append(1, 1, 100, 100);
+    snapshot(100, 1, null);
+    release(100, new Retention(20, Long.MAX_VALUE));
+    assertEquals(2 + 1, segments().size());
   }
 
   /// Entries 4 to 8 of term 1 were never committed.

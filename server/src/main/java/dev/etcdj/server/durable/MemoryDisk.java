@@ -64,7 +64,7 @@ public final class MemoryDisk implements AutoCloseable {
         config,
         cluster,
         files,
-        new WalConfig(SEGMENT_BYTES, false, 1),
+        new WalConfig(SEGMENT_BYTES, false, 1, logBytes),
         logBytes,
         opened,
         new SnapshotInstall(opened, new SnapshotFiles(dir.snap()), () -> {}));
