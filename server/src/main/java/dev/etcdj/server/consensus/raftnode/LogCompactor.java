@@ -159,10 +159,14 @@ public final class LogCompactor {
     receivers.values().removeIf(receiver -> nowNanos - receiver.keptUntilNanos >= 0);
   }
 
+  /// A read ends where the memory began, so the follower that waits for it finds the rest there.
   private void freeMemory() {
     MemoryLog memory = log.memory();
-    boolean mayWait = memory.bytes() <= Math.min(MAX_UNSENT_BYTES, limits.memoryBytes);
-    memory.compact(mayWait ? Math.min(log.applied(), node.firstUnsent() - 1) : log.applied());
+    if (memory.bytes() > Math.min(MAX_UNSENT_BYTES, limits.memoryBytes)) {
+      memory.compact(log.applied());
+    } else if (!log.isReading()) {
+      memory.compact(Math.min(log.applied(), node.firstUnsent() - 1));
+    }
   }
 
   /// A follower that is receiving entries or a snapshot keeps its place: the proposer has seen

@@ -110,11 +110,20 @@ public final class WalLog implements LogReader {
   /// Drops the results of reads that raft has not taken, and compacts what the WAL has deleted.
   void tick() {
     reads.values().removeIf(CompletableFuture::isDone);
+    compactDeleted();
+  }
+
+  private void compactDeleted() {
     long oldest = wal.firstIndex();
     if (oldest > firstIndex()) {
       // The term before the oldest entry is unknown, so that entry is given up too.
       compact(Math.min(oldest, applied));
     }
+  }
+
+  /// Whether a read is under way, or not handed out yet.
+  boolean isReading() {
+    return !reads.isEmpty();
   }
 
   @Override
@@ -179,6 +188,10 @@ public final class WalLog implements LogReader {
         throw damage;
       }
       throw new InvariantViolation("the WAL has lost entry " + index + " before it was applied");
+    }
+    compactDeleted();
+    if (index < firstIndex()) {
+      return;
     }
     LOG.atWarn()
         .addKeyValue("index", index)

@@ -57,7 +57,7 @@ class WalLogTest {
       node.sync();
       acknowledge(2, node.log.lastIndex());
       applied.addAll(node.apply());
-      assertEquals(0, node.log.bytes());
+      assertTrue(node.readsStall || node.log.bytes() == 0);
     }
     return applied;
   }
@@ -181,10 +181,13 @@ class WalLogTest {
     List<Entry> written = write(20, 100);
     node.readsStall = true;
     assertEquals(List.of(), entriesOf(afterHeartbeat()));
-    assertEquals(20, write(20, 100).size());
+    List<Entry> later = write(20, 100);
     node.readsStall = false;
     node.settle();
     assertEquals(written, entriesOf(sentToThree()), "sent without another response");
+    node.readsStall = true;
+    acknowledge(3, written.getLast().index());
+    assertEquals(later, entriesOf(sentToThree()), "the rest has stayed in memory");
   }
 
   @Test
@@ -230,7 +233,7 @@ class WalLogTest {
     node.wal.releaseTo(190);
     assertInstanceOf(Message.InstallSnapshot.class, afterHeartbeat().getLast());
     node.tick(1);
-    assertTrue(node.walLog.firstIndex() > node.wal.reader().firstIndex());
+    assertEquals(node.wal.reader().firstIndex() + 1, node.walLog.firstIndex());
   }
 
   /// The store of a sole voter has lost all 30 entries, and none of them is loaded.
