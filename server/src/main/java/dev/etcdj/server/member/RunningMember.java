@@ -73,7 +73,7 @@ public final class RunningMember implements AutoCloseable {
   /// Opens a member's WAL and store.
   @FunctionalInterface
   public interface StorageOpener {
-    /// @param logBytes limit of the Raft log in memory
+    /// @param logBytes how much of the entries that the store lacks is loaded at once
     /// @param cluster queries the members that are already running
     /// @throws StartException with one line for the operator
     MemberStorage open(
