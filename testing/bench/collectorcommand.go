@@ -10,8 +10,8 @@ import (
 )
 
 const (
-	collectorKeysPerTxn = 1000
-	collectorPutBytes   = 10_000
+	fillKeysPerTxn    = 1000
+	collectorPutBytes = 10_000
 	// collectorMaxPercent is the share of a warm member's CPU time that its collector must stay below.
 	collectorMaxPercent = 15
 )
@@ -62,31 +62,41 @@ func collectorKey(n int) string {
 	return fmt.Sprintf("/registry/configmaps/namespace-%05d/object-%020d", n/3000, n)
 }
 
-func (o *collectorOptions) fill(ctx context.Context, client *clientv3.Client, batch int) error {
-	var ops []clientv3.Op
-	for n := batch * collectorKeysPerTxn; n < min(o.keys, (batch+1)*collectorKeysPerTxn); n++ {
-		ops = append(ops, clientv3.OpPut(collectorKey(n), randomValue(n, 64)))
+// startFilled starts one member and puts the keys, with values of 64 bytes. The caller calls stop, unless there is an error.
+func (s *setup) startFilled(side Side, keys int, keyOf func(n int) string) (b *Bench, c connections, stop func(), err error) {
+	side.Flags = []string{"--max-txn-ops", fmt.Sprint(fillKeysPerTxn)}
+	if b, err = s.newBench(side, 1); err != nil {
+		return nil, nil, nil, err
 	}
-	return failure(client.Txn(ctx).Then(ops...).Commit())
+	if c, err = connect(goClients/clientsPerConn, b.Endpoints...); err != nil {
+		b.Cluster.Stop()
+		return nil, nil, nil, err
+	}
+	stop = func() {
+		c.close()
+		b.Cluster.Stop()
+	}
+	fill := c.send((keys+fillKeysPerTxn-1)/fillKeysPerTxn, 4, func(ctx context.Context, client *clientv3.Client, batch int) error {
+		var ops []clientv3.Op
+		for n := batch * fillKeysPerTxn; n < min(keys, (batch+1)*fillKeysPerTxn); n++ {
+			ops = append(ops, clientv3.OpPut(keyOf(n), randomValue(n, 64)))
+		}
+		return failure(client.Txn(ctx).Then(ops...).Commit())
+	})
+	if fill.firstError != nil {
+		stop()
+		return nil, nil, nil, fmt.Errorf("the fill: %w", fill.firstError)
+	}
+	side.say("filled in %.1f s", fill.took.Seconds())
+	return b, c, stop, nil
 }
 
 func (o *collectorOptions) measure(side Side) (turns []metered, heapBytes float64, err error) {
-	side.Flags = []string{"--max-txn-ops", fmt.Sprint(collectorKeysPerTxn)}
-	b, err := o.newBench(side, 1)
+	b, c, stop, err := o.startFilled(side, o.keys, collectorKey)
 	if err != nil {
 		return nil, 0, err
 	}
-	defer b.Cluster.Stop()
-	c, err := connect(goClients/clientsPerConn, b.Endpoints...)
-	if err != nil {
-		return nil, 0, err
-	}
-	defer c.close()
-	fill := c.send((o.keys+collectorKeysPerTxn-1)/collectorKeysPerTxn, 4, o.fill)
-	if fill.firstError != nil {
-		return nil, 0, fmt.Errorf("the fill: %w", fill.firstError)
-	}
-	side.say("filled in %.1f s", fill.took.Seconds())
+	defer stop()
 	sent := 0
 	send := func(count int) counted {
 		sent += count

@@ -98,6 +98,8 @@ func run(args []string) error {
 			return putsCommand(args[1:])
 		case "collector":
 			return collectorCommand(args[1:])
+		case "index":
+			return indexCommand(args[1:])
 		case "large":
 			return largeCommand(args[1:])
 		case "swap":
@@ -132,6 +134,7 @@ const usage = `usage: testing/bench/run replay [flags]       the load of a Kuber
        testing/bench/run loads [flags]        the seven loads of etcd's performance page, on fresh and on warm members
        testing/bench/run puts [flags]         the rate of small puts that warm members sustain on 100,000 keys
        testing/bench/run collector [flags]    the garbage collector's share of the CPU time, with millions of keys
+       testing/bench/run index [flags]        the memory of a member with two million keys like Kubernetes'
        testing/bench/run large [flags]        the replay and maintenance on a store of many gigabytes
        testing/bench/run swap [flags]         swaps the members of an etcd cluster for etcd-j, and back
        testing/bench/run disaster [flags]     kills all members, and restores them from the continuous backup
