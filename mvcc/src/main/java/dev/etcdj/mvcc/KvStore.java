@@ -206,7 +206,7 @@ public final class KvStore implements AutoCloseable {
             IndexRange.of(key, rangeEnd),
             IndexView.NEWEST,
             entry -> {
-              bytes[0] += deletionHeapBytes(1, entry.key().length);
+              bytes[0] += deletionHeapBytes(1, entry.keyLength());
               return bytes[0] <= maxBytes;
             });
     return bytes[0];
@@ -223,7 +223,7 @@ public final class KvStore implements AutoCloseable {
             IndexRange.of(key, rangeEnd),
             IndexView.NEWEST,
             entry -> {
-              bytes[0] += TOMBSTONE_BYTES + entry.key().length;
+              bytes[0] += TOMBSTONE_BYTES + entry.keyLength();
               return true;
             });
     return bytes[0];

@@ -7,6 +7,7 @@ import com.google.protobuf.ByteString;
 import dev.etcdj.mvcc.index.KeyIndex;
 import dev.etcdj.mvcc.schema.RevisionKey;
 import dev.etcdj.mvcc.schema.WireKeyValue;
+import java.util.Random;
 import org.junit.jupiter.api.Test;
 
 /// Guarantee: the estimate is within a few percent of what the index takes, however the keys and
@@ -42,6 +43,31 @@ class IndexEstimateTest {
     putMany(100_000);
     assertClose();
     putMany(50_000);
+    assertClose();
+  }
+
+  @Test
+  void keysThatShareMuchOrLittleInRandomOrder() {
+    Random random = new Random(1);
+    for (int stem : new int[] {0, 40, 200, 300}) {
+      for (int i = 0; i < 40_000; i++) {
+        put("/" + random.nextInt(500) + "n".repeat(stem) + Long.toHexString(random.nextLong()), 0);
+      }
+      assertClose();
+    }
+  }
+
+  @Test
+  void deletedKeysAndKeysThatCameBack() {
+    putMany(50_000);
+    for (int i = 0; i < 50_000; i++) {
+      byte[] key = ("/services/registry/instances/" + i).getBytes(UTF_8);
+      index.delete(key, ++revision, 0);
+      byte[] row = WireKeyValue.encode(key, 0, 0, 0, ByteString.EMPTY, 0);
+      estimate.add(RevisionKey.encode(revision, 0, true), row, row.length);
+    }
+    assertClose();
+    putMany(25_000);
     assertClose();
   }
 

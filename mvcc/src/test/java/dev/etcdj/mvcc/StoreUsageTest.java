@@ -111,7 +111,7 @@ class StoreUsageTest {
       byte[] key = ("/t/" + (100_000_000 + i) + "/k").getBytes(ISO_8859_1);
       index.put(key, i + 2, 0, i == large ? prefixes / 2 : 1);
     }
-    assertEquals(prefixes * KeyIndex.bytesOfKey(14, false), index.bytes());
+    assertTrue(index.bytes() <= prefixes * KeyIndex.bytesOfKey(14, false));
 
     StoreUsage usage = new StoreUsage(new StoreState(index.freeze(), prefixes + 1, -1));
     Listing found = usage.list(bytes(""), SLASH, 2, 2, new PrefixSearch.Effort(1_000, 100));

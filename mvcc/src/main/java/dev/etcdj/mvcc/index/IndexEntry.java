@@ -3,19 +3,35 @@ package dev.etcdj.mvcc.index;
 import org.jspecify.annotations.Nullable;
 
 /// A key and one of its puts, as the index knows them. Scans reuse one instance: [#copy] what is to
-/// be kept.
-public final class IndexEntry {
+/// be kept. An entry of the writer's own view is valid until the writer's next change.
+public sealed class IndexEntry {
   private Leaf leaf = Leaf.EMPTY;
   private int position;
   private long modMain;
   private int modSub;
-  private long create;
-  private long version;
 
-  /// Where a superseded put is, which counts these two when asked; null for the newest change.
+  /// Where a superseded put is; null for the newest put.
   private @Nullable KeyHistory history;
 
   private int row;
+
+  /// The entry of one scan, which builds each key from the one before it.
+  static final class Scanned extends IndexEntry {
+    private byte @Nullable [] lastKey;
+    private @Nullable Leaf lastLeaf;
+    private int lastPosition;
+
+    @Override
+    public byte[] key() {
+      lastKey =
+          lastKey != null && lastLeaf == super.leaf && lastPosition == super.position - 1
+              ? super.leaf.keys().getAfter(super.position, lastKey)
+              : super.key();
+      lastLeaf = super.leaf;
+      lastPosition = super.position;
+      return lastKey;
+    }
+  }
 
   /// Main revision of the put.
   public long modMain() {
@@ -29,17 +45,22 @@ public final class IndexEntry {
 
   /// Main revision that began the generation.
   public long create() {
-    return history == null ? create : history.create(row);
+    return history == null ? leaf.get(position, LeafRows.CREATE) : history.create(row);
   }
 
   /// Puts in the generation up to this one, from 1.
   public long version() {
-    return history == null ? version : history.version(row);
+    return history == null ? leaf.get(position, LeafRows.VERSION) : history.version(row);
   }
 
-  /// Copy of the key.
+  /// The key. The caller may keep the array, but must not change it.
   public byte[] key() {
-    return leaf.key(position);
+    return leaf.keys().get(position);
+  }
+
+  /// The length of the key.
+  public int keyLength() {
+    return leaf.keys().length(position);
   }
 
   /// A copy that no scan changes.
@@ -49,8 +70,6 @@ public final class IndexEntry {
     copy.position = position;
     copy.modMain = modMain;
     copy.modSub = modSub;
-    copy.create = create;
-    copy.version = version;
     copy.history = history;
     copy.row = row;
     return copy;
@@ -62,13 +81,15 @@ public final class IndexEntry {
   boolean seek(Leaf in, int at, long revision) {
     leaf = in;
     position = at;
-    if (in.mods[at] <= revision) {
-      modMain = in.mods[at];
-      modSub = in.sub(at);
-      create = in.creates[at];
-      version = in.versions[at];
+    if (in.isDeletedAt(at, revision)) {
+      return false;
+    }
+    long newestPut = in.get(at, LeafRows.MOD);
+    if (newestPut <= revision) {
+      modMain = newestPut;
+      modSub = (int) in.get(at, LeafRows.SUB);
       history = null;
-      return version > 0;
+      return true;
     }
     KeyHistory superseded = in.history(at);
     int newest = superseded == null ? -1 : superseded.find(revision);

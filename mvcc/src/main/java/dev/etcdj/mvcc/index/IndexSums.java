@@ -61,8 +61,8 @@ public final class IndexSums {
       node = branch.child(branch.childFor(key));
     }
     Leaf leaf = (Leaf) node;
-    int at = leaf.lowerBound(key);
-    return leaf.holds(at, key) ? leaf.liveBytesOf(at) : 0;
+    LeafKeys.Position position = leaf.keys().search(key);
+    return position.found() ? leaf.liveBytesOf(position.at()) : 0;
   }
 
   /// The key that holds byte `offset`, if the live and history bytes of all keys are put in key
@@ -83,7 +83,7 @@ public final class IndexSums {
     for (int at = 0; ; at++) {
       left -= leaf.liveBytesOf(at) + leaf.historyBytesOf(at);
       if (left < 0) {
-        return leaf.key(at);
+        return leaf.keys().get(at);
       }
     }
   }
@@ -105,7 +105,7 @@ public final class IndexSums {
     }
     Leaf leaf = (Leaf) node;
     for (int i = from == null ? 0 : leaf.lowerBound(from); i < leaf.size(); i++) {
-      if (!visitor.test(leaf.key(i))) {
+      if (!visitor.test(leaf.keys().get(i))) {
         return false;
       }
     }

@@ -40,17 +40,19 @@ public final class IndexView {
       node = branch.child(branch.childFor(key));
     }
     Leaf leaf = (Leaf) node;
-    int at = leaf.lowerBound(key);
-    return leaf.holds(at, key) && into.seek(leaf, at, revision);
+    LeafKeys.Position position = leaf.keys().search(key);
+    return position.found() && into.seek(leaf, position.at(), revision);
   }
 
   /// Visits the keys of `range` that exist at `revision`, in order, until the visitor returns
   /// false.
   public void scan(IndexRange range, long revision, Visitor visitor) {
-    IndexEntry entry = new IndexEntry();
     if (!range.single()) {
-      scan(root, range.from(), range.to(), revision, entry, visitor);
-    } else if (find(range.from(), revision, entry)) {
+      scan(root, range.from(), range.to(), revision, new IndexEntry.Scanned(), visitor);
+      return;
+    }
+    IndexEntry entry = new IndexEntry();
+    if (find(range.from(), revision, entry)) {
       visitor.visit(entry);
     }
   }

@@ -6,7 +6,7 @@ import java.nio.ByteOrder;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
-/// The superseded changes of one key, oldest first, in rows that are as wide as the widest needs:
+/// The changes before a key's newest put, oldest first, in rows as wide as the widest needs:
 /// three bytes over eight million revisions, one more where a transaction had written something
 /// before, and up to two more while the lengths of the values differ by less than 32 KiB. Creation
 /// and version are counted when they are asked for: they follow from the deletions between the
@@ -64,8 +64,8 @@ sealed class KeyHistory {
     this.count = count;
   }
 
-  /// Only a history of several rows keeps the sum of their lengths. Deletions pass when the index
-  /// is full and give each key one row, so every byte of such a history counts.
+  /// Only a history of several rows keeps the sum of their lengths, because most histories have
+  /// one row.
   private static final class Summed extends KeyHistory {
     private final long sum;
 

@@ -1,5 +1,11 @@
 package dev.etcdj.mvcc.index;
 
+import static dev.etcdj.mvcc.index.LeafRows.CREATE;
+import static dev.etcdj.mvcc.index.LeafRows.MOD;
+import static dev.etcdj.mvcc.index.LeafRows.SUB;
+import static dev.etcdj.mvcc.index.LeafRows.VERSION;
+
+import dev.etcdj.mvcc.index.LeafKeys.Position;
 import dev.etcdj.proto.check.OwnedBy;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
@@ -14,6 +20,9 @@ import org.jspecify.annotations.Nullable;
 public final class KeyIndex {
   /// What a superseded change takes on average, spare room included.
   public static final int BYTES_PER_CHANGE = 6;
+
+  /// The longest prefix that a key can share with the key before it.
+  public static final int MAX_SHARED_BYTES = LeafKeys.MAX_SHARED;
 
   private static final int MAX_DEPTH = 16;
 
@@ -71,17 +80,20 @@ public final class KeyIndex {
   /// @param length of the value
   public Put put(byte[] key, long main, int sub, int length) {
     descend(key);
-    int at = leaf.lowerBound(key);
-    if (!leaf.holds(at, key)) {
-      insert(at, key, main, sub, main, 1, length);
+    Position position = leaf.keys().search(key);
+    int at = position.at();
+    if (!position.found()) {
+      insert(position, key, main, sub, main, 1, length);
       return new Put(main, 1, 0, 0);
     }
-    long version = leaf.versions[at];
-    if (version == 0) {
-      supersede(at, main, sub, main, 1, length);
-      return new Put(main, 1, 0, 0);
-    }
-    Put put = new Put(leaf.creates[at], version + 1, leaf.mods[at], leaf.sub(at));
+    Put put =
+        leaf.isLive(at)
+            ? new Put(
+                leaf.get(at, CREATE),
+                leaf.get(at, VERSION) + 1,
+                leaf.get(at, MOD),
+                (int) leaf.get(at, SUB))
+            : new Put(main, 1, 0, 0);
     supersede(at, main, sub, put.create, put.version, length);
     return put;
   }
@@ -91,11 +103,11 @@ public final class KeyIndex {
   /// @return false, with nothing changed, if the key does not exist
   public boolean delete(byte[] key, long main, int sub) {
     descend(key);
-    int at = leaf.lowerBound(key);
-    if (!leaf.holds(at, key) || leaf.versions[at] == 0) {
+    Position position = leaf.keys().search(key);
+    if (!position.found() || !leaf.isLive(position.at())) {
       return false;
     }
-    supersede(at, main, sub, 0, 0, 0);
+    supersede(position.at(), main, sub, 0, 0, 0);
     return true;
   }
 
@@ -105,13 +117,15 @@ public final class KeyIndex {
   /// @param length of the value; 0 for a tombstone
   public void load(byte[] key, long main, int sub, long create, long version, int length) {
     descend(key);
-    int at = leaf.lowerBound(key);
-    if (!leaf.holds(at, key)) {
-      insert(at, key, main, sub, create, version, length);
-    } else if (KeyHistory.continues(leaf.creates[at], leaf.versions[at], create, version)) {
+    Position position = leaf.keys().search(key);
+    int at = position.at();
+    if (!position.found()) {
+      insert(position, key, main, sub, create, version, length);
+    } else if (KeyHistory.continues(
+        leaf.get(at, CREATE), leaf.isLive(at) ? leaf.get(at, VERSION) : 0, create, version)) {
       supersede(at, main, sub, create, version, length);
     } else {
-      leaf = leaf.owned(epoch, 0, 0);
+      leaf = leaf.owned(epoch);
       bytes += leaf.replace(at, main, sub, create, version, length);
       climb(null, null, false);
     }
@@ -128,19 +142,25 @@ public final class KeyIndex {
     trim(root);
   }
 
-  /// What a key takes, without [#BYTES_PER_CHANGE] for each superseded change.
+  /// What a key takes if it shares no prefix, without [#BYTES_PER_CHANGE] for each change in its
+  /// history.
   ///
-  /// @param changed whether it has such a change
+  /// @param changed whether it has a history: a change before its newest put
   public static long bytesOfKey(int keyLength, boolean changed) {
     return Leaf.ENTRY_BYTES + bytesOfArray(keyLength) + (changed ? KeyHistory.FIXED_BYTES : 0);
   }
 
-  /// An estimate of a key's part of the separators.
+  /// An estimate of a key's part of what each leaf stores whole: its first key and its separator.
   ///
   /// @param commonLength of the prefix that it shares with its neighbours
-  public static long separatorBytesOfKey(int keyLength, int commonLength) {
-    int keysInFullLeaf = Math.min(Leaf.MAX_ENTRIES / 2, Leaf.MAX_KEY_BYTES / (keyLength + 1));
-    return bytesOfSeparator(commonLength + 1) / Math.max(1, keysInFullLeaf * 3 / 4);
+  public static double boundaryBytesOfKey(int keyLength, int commonLength) {
+    int suffixLength = Math.max(1, keyLength - Math.min(commonLength, MAX_SHARED_BYTES));
+    int keysInFullLeaf =
+        Leaf.fits(Leaf.MAX_ENTRIES, (long) Leaf.MAX_ENTRIES * suffixLength)
+            ? Leaf.MAX_ENTRIES
+            : Math.min(Leaf.MAX_ENTRIES / 2, Leaf.MAX_KEY_BYTES / suffixLength);
+    return (Math.min(keyLength, MAX_SHARED_BYTES) + bytesOfSeparator(commonLength + 1))
+        / Math.max(1, keysInFullLeaf * 0.75);
   }
 
   static long bytesOfSeparator(int length) {
@@ -199,7 +219,7 @@ public final class KeyIndex {
 
   /// Keys that are deleted together are neighbours, and so are many that are loaded.
   private void descend(byte[] key) {
-    if (!pathHolds || !leaf.beginsUpTo(key) || !isBelowUpperBound(key)) {
+    if (!pathHolds || !leaf.keys().beginsUpTo(key) || !isBelowUpperBound(key)) {
       descendFromRoot(key);
     }
     countedLiveBytes = leaf.liveBytes;
@@ -235,25 +255,27 @@ public final class KeyIndex {
   }
 
   private void supersede(int at, long main, int sub, long create, long version, int length) {
-    leaf = leaf.owned(epoch, 0, 0);
+    leaf = leaf.owned(epoch);
     bytes += leaf.supersede(at, main, sub, create, version, length);
     climb(null, null, false);
   }
 
   private void insert(
-      int at, byte[] key, long main, int sub, long create, long version, int length) {
-    boolean last = at == leaf.size() && upperBound() == null;
-    leaf = leaf.owned(epoch, 1, key.length);
-    leaf.insert(at, key, main, sub, create, version, length);
-    bytes += bytesOfKey(key.length, false);
+      Position position, byte[] key, long main, int sub, long create, long version, int length) {
+    boolean last = position.at() == leaf.size() && upperBound() == null;
+    bytes -= leaf.bytesWithoutHistories();
+    leaf = leaf.withRoom(epoch, key.length - position.shared());
+    leaf.insert(position, key, main, sub, create, version, length);
     if (!leaf.isOverfull()) {
+      bytes += leaf.bytesWithoutHistories();
       climb(null, null, false);
       return;
     }
     pathHolds = false;
     // Ascending inserts at the very end leave full leaves behind, not half-full ones.
     Leaf right = leaf.split(last ? leaf.size() - 1 : leaf.splitPoint());
-    byte[] separator = separator(leaf.key(leaf.size() - 1), right.key(0));
+    byte[] separator = separator(leaf.keys().get(leaf.size() - 1), right.keys().get(0));
+    bytes += leaf.bytesWithoutHistories() + right.bytesWithoutHistories();
     bytes += bytesOfSeparator(separator.length);
     climb(separator, right, last);
   }
@@ -328,7 +350,8 @@ public final class KeyIndex {
             Leaf b = (Leaf) parent.child(left + 1);
             boolean fits =
                 a.size() + b.size() <= MERGED_FILL
-                    && Leaf.fits(a.size() + b.size(), a.keyBytes() + b.keyBytes());
+                    && Leaf.fits(
+                        a.size() + b.size(), a.keys().suffixBytes() + b.keys().suffixBytes());
             yield fits ? a.concat(epoch, b) : null;
           }
           case Branch a -> {
@@ -341,7 +364,11 @@ public final class KeyIndex {
       return false;
     }
     // The separator of two branches has moved into the merged one.
-    if (merged instanceof Leaf) {
+    if (merged instanceof Leaf both) {
+      bytes +=
+          both.bytes()
+              - ((Leaf) parent.child(left)).bytes()
+              - ((Leaf) parent.child(left + 1)).bytes();
       bytes -= bytesOfSeparator(parent.lowerBoundOf(left + 1).length);
     }
     parent.remove(left + 1);

@@ -1,21 +1,22 @@
 package dev.etcdj.mvcc.index;
 
+import static dev.etcdj.mvcc.index.LeafRows.CREATE;
+import static dev.etcdj.mvcc.index.LeafRows.DELETED;
+import static dev.etcdj.mvcc.index.LeafRows.DELETED_SUB;
+import static dev.etcdj.mvcc.index.LeafRows.LENGTH;
+import static dev.etcdj.mvcc.index.LeafRows.MOD;
+import static dev.etcdj.mvcc.index.LeafRows.SUB;
+import static dev.etcdj.mvcc.index.LeafRows.VERSION;
+
+import dev.etcdj.mvcc.index.LeafKeys.Position;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
-/// Up to [#MAX_ENTRIES] keys side by side with the newest change of each, in columns: a search
-/// touches one array of key bytes, a scan runs through memory in order, and a million keys are
-/// some twenty thousand objects to the garbage collector instead of two million.
+/// Up to [#MAX_ENTRIES] keys and their changes, in a few arrays, so that the garbage collector
+/// visits objects for each leaf and not for each key.
 ///
-/// ```
-/// keys      k0 k1 k2 …          bytes one after the other; key i ends before ends[i]
-/// mods      main revision of the newest change
-/// subs      its sub revision; absent while all are 0
-/// creates   main revision that began the generation; 0 after a deletion
-/// versions  puts in the generation; 0 after a deletion
-/// lengths   of the value; 0 after a deletion
-/// histories superseded changes; absent while no key has any
-/// ```
+/// A key's row has its newest put, and the deletion that followed it. Only older changes are in a
+/// [KeyHistory]. So a deletion takes no memory of its own, and can pass while the index is full.
 final class Leaf extends Node {
   static final int MAX_ENTRIES = 64;
 
@@ -26,63 +27,82 @@ final class Leaf extends Node {
   /// [#MAX_ENTRIES] is split only above this size.
   static final int MAX_KEY_BYTES = 128 << 10;
 
-  private static final int MAX_SPARE_KEY_BYTES = 1 << 10;
+  private static final int SPARE_ENTRIES = 16;
+  private static final int MAX_SPARE_KEY_BYTES = 1 << 8;
 
-  /// What the columns take for a key, spare room included.
-  static final int ENTRY_BYTES = 50;
+  /// What is counted for a key beside its suffix: 5 bytes in [LeafKeys], a row of 19, a reference
+  /// to a history, and 10 for its part of a half-full leaf's objects and separator. A store with
+  /// low revisions and without deletions needs about 20. The count ignores that, so that it is the
+  /// same after a restart, and on every member.
+  static final int ENTRY_BYTES = 38;
 
   static final Leaf EMPTY = new Leaf(-1, 0, 0);
 
-  private int size;
-  private byte[] keys;
-  private int[] ends;
-  long[] mods;
-  private int @Nullable [] subs;
-  long[] creates;
-  long[] versions;
-  private int[] lengths;
+  /// May belong to an older leaf too. Then `rows` has no spare room, so an insertion copies both.
+  private LeafKeys keys;
+
+  private LeafRows rows;
+
+  /// Null while no key has a history.
   private @Nullable KeyHistory @Nullable [] histories;
 
-  /// Whether `keys` and `ends` belong to an older leaf too.
-  private boolean keysShared;
-
-  /// Whether `creates` does. The leaf has no spare room then, so an insertion copies it first.
-  private boolean createsShared;
-
-  Leaf(long owner, int capacity, int keyBytes) {
-    super(owner);
-    keys = new byte[keyBytes];
-    ends = new int[capacity];
-    mods = new long[capacity];
-    creates = new long[capacity];
-    versions = new long[capacity];
-    lengths = new int[capacity];
+  private Leaf(long owner, int capacity, int keyBytes) {
+    this(owner, new LeafKeys(capacity, keyBytes), new LeafRows(capacity));
   }
 
-  /// Has all its columns in common with `older`.
+  private Leaf(long owner, LeafKeys keys, LeafRows rows) {
+    super(owner);
+    this.keys = keys;
+    this.rows = rows;
+  }
+
+  /// Has all its arrays in common with `older`.
   private Leaf(long owner, Leaf older) {
     super(owner);
     take(older);
-    keysShared = true;
-    createsShared = true;
   }
 
   @Override
   int size() {
-    return size;
+    return keys.size();
   }
 
-  int keyBytes() {
-    return start(size);
+  /// Only for reading.
+  LeafKeys keys() {
+    return keys;
+  }
+
+  /// The number in a column of [LeafRows].
+  long get(int at, int column) {
+    return rows.get(at, column);
+  }
+
+  /// Whether the newest change of entry `at` is a put.
+  boolean isLive(int at) {
+    return rows.get(at, DELETED) == 0;
+  }
+
+  /// Whether its newest change is a deletion at `revision` or before.
+  boolean isDeletedAt(int at, long revision) {
+    long deleted = rows.get(at, DELETED);
+    return deleted != 0 && deleted <= revision;
+  }
+
+  @Nullable KeyHistory history(int at) {
+    return histories == null ? null : histories[at];
   }
 
   /// Memory that its keys and their changes take, in bytes.
   long bytes() {
-    long bytes = (long) size * ENTRY_BYTES;
-    for (int i = 0; i < size; i++) {
-      bytes += KeyIndex.bytesOfArray(keyLength(i)) + historyHeapBytes(i);
+    long bytes = bytesWithoutHistories();
+    for (int i = 0; i < size(); i++) {
+      bytes += historyHeapBytes(i);
     }
     return bytes;
+  }
+
+  long bytesWithoutHistories() {
+    return (long) size() * ENTRY_BYTES + KeyIndex.bytesOfArray(keys.suffixBytes());
   }
 
   private long historyHeapBytes(int at) {
@@ -91,109 +111,104 @@ final class Leaf extends Node {
   }
 
   boolean isOverfull() {
-    return size > 1 && !fits(size, keyBytes());
+    return size() > 1 && !fits(size(), keys.suffixBytes());
   }
 
-  static boolean fits(int entries, int keyBytes) {
+  static boolean fits(int entries, long keyBytes) {
     return entries <= MAX_ENTRIES
         && keyBytes <= (entries > MAX_ENTRIES / 2 ? SPLIT_KEY_BYTES : MAX_KEY_BYTES);
   }
 
-  int sub(int at) {
-    return subs == null ? 0 : subs[at];
-  }
-
-  @Nullable KeyHistory history(int at) {
-    return histories == null ? null : histories[at];
-  }
-
-  byte[] key(int at) {
-    return Arrays.copyOfRange(keys, start(at), ends[at]);
-  }
-
-  int keyLength(int at) {
-    return ends[at] - start(at);
-  }
-
   /// What entry `at` adds to [#liveBytes].
   long liveBytesOf(int at) {
-    return versions[at] > 0 ? (long) keyLength(at) + lengths[at] : 0;
+    return isLive(at) ? putBytes(at) : 0;
   }
 
   /// What entry `at` adds to [#historyBytes].
   long historyBytesOf(int at) {
     KeyHistory history = history(at);
-    long bytes = versions[at] > 0 ? 0 : keyLength(at);
+    long bytes = isLive(at) ? 0 : putBytes(at) + keys.length(at);
     return history == null
         ? bytes
-        : bytes + (long) history.count() * keyLength(at) + history.valueBytes();
+        : bytes + (long) history.count() * keys.length(at) + history.valueBytes();
+  }
+
+  private long putBytes(int at) {
+    return get(at, VERSION) == 0 ? 0 : keys.length(at) + get(at, LENGTH);
   }
 
   /// Position of the first key ≥ `key`.
   int lowerBound(byte[] key) {
-    int low = 0;
-    int high = size;
-    while (low < high) {
-      int mid = (low + high) >>> 1;
-      if (compare(mid, key) < 0) {
-        low = mid + 1;
-      } else {
-        high = mid;
-      }
-    }
-    return low;
-  }
-
-  /// Whether its first key is ≤ `key`.
-  boolean beginsUpTo(byte[] key) {
-    return size > 0 && compare(0, key) <= 0;
-  }
-
-  boolean holds(int at, byte[] key) {
-    return at < size && Arrays.equals(keys, start(at), ends[at], key, 0, key.length);
+    return keys.search(key).at();
   }
 
   /// Live keys before position `to`.
   int liveBefore(int to) {
+    if (live == size()) {
+      return to;
+    }
     int count = 0;
     for (int i = 0; i < to; i++) {
-      count += versions[i] > 0 ? 1 : 0;
+      count += isLive(i) ? 1 : 0;
     }
     return count;
   }
 
-  /// This leaf if `epoch` may change it, else a copy with room for `more` entries.
-  Leaf owned(long epoch, int more, int moreKeyBytes) {
+  /// This leaf if `epoch` may change it, else a copy that shares its keys.
+  Leaf owned(long epoch) {
     if (owner == epoch) {
       return this;
     }
     Leaf copy = new Leaf(epoch, this);
-    int capacity = size + more;
-    if (more > 0) {
-      copy.keys = Arrays.copyOf(keys, keyBytes() + moreKeyBytes);
-      copy.ends = Arrays.copyOf(ends, capacity);
-      copy.keysShared = false;
-      copy.resizeColumns(capacity);
-    } else {
-      // A put of a key that exists changes neither keys nor their creation.
-      copy.resizeChanges(capacity);
-    }
+    copy.resizeChanges(size());
     return copy;
   }
 
-  /// Replaces the newest change of entry `at`, which becomes history.
+  /// A leaf that `epoch` may change, with room for one more key. Only a leaf that gets several keys
+  /// in one epoch gets spare room.
+  Leaf withRoom(long epoch, int suffixBytes) {
+    int keyBytes = keys.suffixBytes() + suffixBytes;
+    if (owner != epoch) {
+      Leaf copy = new Leaf(epoch, this);
+      copy.resize(size() + 1, keyBytes);
+      return copy;
+    }
+    if (rows.capacity() == size() || keys.spareSuffixBytes() < suffixBytes) {
+      resize(size() + SPARE_ENTRIES, keyBytes + Math.min(keyBytes / 2, MAX_SPARE_KEY_BYTES));
+    }
+    return this;
+  }
+
+  /// Adds a change that continues those of entry `at`; `version` 0 for a deletion.
   ///
   /// @return bytes that this takes in memory
   long supersede(int at, long main, int sub, long create, long version, int length) {
     long before = historyHeapBytes(at);
-    if (histories == null) {
-      histories = new KeyHistory[mods.length];
+    exclude(at);
+    if (version == 0) {
+      rows.set(at, DELETED, main);
+      rows.set(at, DELETED_SUB, sub);
+      include(at);
+    } else {
+      setHistory(at, historyWithRow(at));
+      set(at, main, sub, create, version, length);
     }
-    count(at, -1);
-    histories[at] =
-        KeyHistory.append(histories[at], mods[at], sub(at), creates[at], versions[at], lengths[at]);
-    set(at, main, sub, create, version, length);
     return historyHeapBytes(at) - before;
+  }
+
+  /// The history of entry `at`, followed by the changes in its row.
+  private @Nullable KeyHistory historyWithRow(int at) {
+    KeyHistory history = history(at);
+    long version = get(at, VERSION);
+    if (version != 0) {
+      int length = (int) get(at, LENGTH);
+      history =
+          KeyHistory.append(
+              history, get(at, MOD), (int) get(at, SUB), get(at, CREATE), version, length);
+    }
+    return isLive(at)
+        ? history
+        : KeyHistory.append(history, get(at, DELETED), (int) get(at, DELETED_SUB), 0, 0, 0);
   }
 
   /// Replaces all that is known of entry `at`.
@@ -201,54 +216,39 @@ final class Leaf extends Node {
   /// @return bytes that this takes in memory, never more than 0
   long replace(int at, long main, int sub, long create, long version, int length) {
     long before = historyHeapBytes(at);
-    count(at, -1);
-    if (histories != null) {
-      histories[at] = null;
-    }
+    exclude(at);
+    setHistory(at, null);
     set(at, main, sub, create, version, length);
     return -before;
   }
 
-  void insert(int at, byte[] key, long main, int sub, long create, long version, int length) {
-    makeRoom(key.length);
-    int from = start(at);
-    int moved = size - at;
-    System.arraycopy(keys, from, keys, from + key.length, keyBytes() - from);
-    System.arraycopy(key, 0, keys, from, key.length);
-    for (int i = size; i > at; i--) {
-      ends[i] = ends[i - 1] + key.length;
-    }
-    ends[at] = from + key.length;
-    System.arraycopy(mods, at, mods, at + 1, moved);
-    System.arraycopy(creates, at, creates, at + 1, moved);
-    System.arraycopy(versions, at, versions, at + 1, moved);
-    System.arraycopy(lengths, at, lengths, at + 1, moved);
-    if (subs != null) {
-      System.arraycopy(subs, at, subs, at + 1, moved);
-    }
+  /// Needs a leaf [#withRoom].
+  void insert(
+      Position position, byte[] key, long main, int sub, long create, long version, int length) {
+    int at = position.at();
+    rows.shift(at, size());
     if (histories != null) {
-      System.arraycopy(histories, at, histories, at + 1, moved);
+      System.arraycopy(histories, at, histories, at + 1, size() - at);
       histories[at] = null;
     }
-    size++;
+    keys.insert(position, key);
     set(at, main, sub, create, version, length);
   }
 
   /// Moves the entries from `at` on into a new leaf.
   Leaf split(int at) {
-    Leaf right = slice(at, size);
-    Leaf left = slice(0, at);
-    take(left);
+    Leaf right = slice(at, size());
+    take(slice(0, at));
     return right;
   }
 
   /// Where to split: in the middle, by bytes when long keys are the cause.
   int splitPoint() {
-    if (size > MAX_ENTRIES) {
-      return size / 2;
+    if (size() > MAX_ENTRIES) {
+      return size() / 2;
     }
     int at = 1;
-    while (at < size - 1 && ends[at - 1] < keyBytes() / 2) {
+    while (at < size() - 1 && keys.start(at) < keys.suffixBytes() / 2) {
       at++;
     }
     return at;
@@ -256,23 +256,29 @@ final class Leaf extends Node {
 
   /// Entries [from, to) as a leaf of their own, without spare room.
   private Leaf slice(int from, int to) {
-    Leaf part = new Leaf(owner, to - from, start(to) - start(from));
-    part.append(this, from, to);
-    return part;
-  }
-
-  private void append(Leaf source, int from, int to) {
+    Leaf part = new Leaf(owner, keys.slice(from, to), rows.copy(from, to));
     for (int i = from; i < to; i++) {
-      copyEntry(source, i, source.history(i));
+      part.setHistory(i - from, history(i));
+      part.include(i - from);
     }
+    return part;
   }
 
   /// This leaf's entries followed by those of `right`, in a new leaf.
   Leaf concat(long epoch, Leaf right) {
-    Leaf both = new Leaf(epoch, size + right.size, keyBytes() + right.keyBytes());
-    both.append(this, 0, size);
-    both.append(right, 0, right.size);
+    int prefix = keys.search(right.keys.get(0)).shared();
+    int keyBytes = keys.suffixBytes() + right.keys.suffixBytes() - prefix;
+    Leaf both = new Leaf(epoch, size() + right.size(), keyBytes);
+    both.append(this, 0);
+    both.append(right, prefix);
     return both;
+  }
+
+  /// @param prefix the length that the first key of `source` shares with this leaf's last key
+  private void append(Leaf source, int prefix) {
+    for (int i = 0; i < source.size(); i++) {
+      copyEntry(source, i, i == 0 ? prefix : source.keys.shared(i), source.history(i));
+    }
   }
 
   /// A leaf without what no read at `revision` or later needs: superseded changes, and keys whose
@@ -281,26 +287,27 @@ final class Leaf extends Node {
     if (!hasPrunable(revision)) {
       return this;
     }
-    Leaf rest = new Leaf(epoch, size, keyBytes());
-    for (int i = 0; i < size; i++) {
-      if (versions[i] == 0 && mods[i] <= revision) {
-        continue;
+    Leaf rest = new Leaf(epoch, size(), keys.suffixBytes());
+    // Two keys share the shortest of the prefixes that the neighbours between them share.
+    int prefix = 0;
+    for (int i = 0; i < size(); i++) {
+      prefix = Math.min(prefix, keys.shared(i));
+      if (!isDeletedAt(i, revision)) {
+        KeyHistory all = history(i);
+        KeyHistory kept = all == null ? null : all.without(all.prunable(revision, get(i, MOD)));
+        rest.copyEntry(this, i, prefix, kept);
+        prefix = LeafKeys.MAX_SHARED;
       }
-      KeyHistory history = history(i);
-      rest.copyEntry(
-          this, i, history == null ? null : history.without(history.prunable(revision, mods[i])));
     }
     rest.trim();
     return rest;
   }
 
   private boolean hasPrunable(long revision) {
-    for (int i = 0; i < size; i++) {
-      if (versions[i] == 0 && mods[i] <= revision) {
-        return true;
-      }
+    for (int i = 0; i < size(); i++) {
       KeyHistory history = history(i);
-      if (history != null && history.prunable(revision, mods[i]) > 0) {
+      if (isDeletedAt(i, revision)
+          || (history != null && history.prunable(revision, get(i, MOD)) > 0)) {
         return true;
       }
     }
@@ -309,122 +316,74 @@ final class Leaf extends Node {
 
   /// Gives spare room back.
   void trim() {
-    if (mods.length > size || keys.length > keyBytes()) {
-      keys = Arrays.copyOf(keys, keyBytes());
-      ends = Arrays.copyOf(ends, size);
-      keysShared = false;
-      resizeColumns(size);
+    if (rows.capacity() > size() || keys.spareSuffixBytes() > 0) {
+      resize(size(), keys.suffixBytes());
     }
   }
 
-  private void copyEntry(Leaf source, int i, @Nullable KeyHistory history) {
-    int from = source.start(i);
-    int length = source.ends[i] - from;
-    int to = keyBytes();
-    System.arraycopy(source.keys, from, keys, to, length);
-    ends[size] = to + length;
-    if (history != null) {
-      if (histories == null) {
-        histories = new KeyHistory[mods.length];
-      }
-      histories[size] = history;
+  private void copyEntry(Leaf source, int from, int prefix, @Nullable KeyHistory history) {
+    int at = size();
+    keys.append(source.keys, from, prefix);
+    for (int column = 0; column < LeafRows.COLUMNS; column++) {
+      rows.set(at, column, source.get(from, column));
     }
-    int at = size++;
-    set(
-        at,
-        source.mods[i],
-        source.sub(i),
-        source.creates[i],
-        source.versions[i],
-        source.lengths[i]);
+    setHistory(at, history);
+    include(at);
   }
 
-  /// Writes the newest change of an entry that the sums do not include, and adds the entry to them.
+  /// Writes the row of an entry that the sums do not include, and adds the entry to them.
   private void set(int at, long main, int sub, long create, long version, int length) {
-    mods[at] = main;
-    if (creates[at] != create) {
-      ownCreates();
-      creates[at] = create;
-    }
-    versions[at] = version;
-    lengths[at] = length;
-    if (subs == null && sub != 0) {
-      subs = new int[mods.length];
-    }
-    if (subs != null) {
-      subs[at] = sub;
-    }
-    maxMod = Math.max(maxMod, main);
-    count(at, 1);
+    rows.set(at, MOD, main);
+    rows.set(at, SUB, sub);
+    rows.set(at, CREATE, create);
+    rows.set(at, VERSION, version);
+    rows.set(at, LENGTH, length);
+    rows.set(at, DELETED, version == 0 ? main : 0);
+    rows.set(at, DELETED_SUB, version == 0 ? sub : 0);
+    include(at);
   }
 
-  /// Adds entry `at` to the sums, or with a `sign` of -1 takes it out.
-  private void count(int at, int sign) {
-    live += versions[at] > 0 ? sign : 0;
-    liveBytes += sign * liveBytesOf(at);
-    historyBytes += sign * historyBytesOf(at);
-  }
-
-  private void makeRoom(int moreKeyBytes) {
-    int bytes = keyBytes() + moreKeyBytes;
-    if (keysShared || keys.length < bytes) {
-      int spare = Math.min(keyBytes() / 2, MAX_SPARE_KEY_BYTES);
-      keys = Arrays.copyOf(keys, Math.max(bytes, keyBytes() + spare));
+  private void setHistory(int at, @Nullable KeyHistory history) {
+    if (histories == null && history != null) {
+      histories = new KeyHistory[rows.capacity()];
     }
-    if (mods.length == size) {
-      int capacity = size + Math.max(4, size / 2);
-      ends = Arrays.copyOf(ends, capacity);
-      resizeColumns(capacity);
-    } else if (keysShared || ends.length == size) {
-      ends = Arrays.copyOf(ends, mods.length);
-    }
-    keysShared = false;
-  }
-
-  private void ownCreates() {
-    if (createsShared) {
-      creates = Arrays.copyOf(creates, mods.length);
-      createsShared = false;
+    if (histories != null) {
+      histories[at] = history;
     }
   }
 
-  private void resizeColumns(int capacity) {
+  /// Adds entry `at` to the sums.
+  private void include(int at) {
+    live += isLive(at) ? 1 : 0;
+    liveBytes += liveBytesOf(at);
+    historyBytes += historyBytesOf(at);
+    maxMod = Math.max(maxMod, get(at, isLive(at) ? MOD : DELETED));
+  }
+
+  /// Takes entry `at` out of the sums.
+  private void exclude(int at) {
+    live -= isLive(at) ? 1 : 0;
+    liveBytes -= liveBytesOf(at);
+    historyBytes -= historyBytesOf(at);
+  }
+
+  private void resize(int capacity, int keyBytes) {
+    keys = keys.copy(capacity, keyBytes);
     resizeChanges(capacity);
-    creates = Arrays.copyOf(creates, capacity);
-    createsShared = false;
   }
 
   private void resizeChanges(int capacity) {
-    mods = Arrays.copyOf(mods, capacity);
-    versions = Arrays.copyOf(versions, capacity);
-    lengths = Arrays.copyOf(lengths, capacity);
-    subs = subs == null ? null : Arrays.copyOf(subs, capacity);
+    rows = rows.copy(0, capacity);
     histories = histories == null ? null : Arrays.copyOf(histories, capacity);
   }
 
   private void take(Leaf other) {
-    size = other.size;
     live = other.live;
     liveBytes = other.liveBytes;
     historyBytes = other.historyBytes;
     maxMod = other.maxMod;
     keys = other.keys;
-    ends = other.ends;
-    keysShared = false;
-    createsShared = false;
-    mods = other.mods;
-    subs = other.subs;
-    creates = other.creates;
-    versions = other.versions;
-    lengths = other.lengths;
+    rows = other.rows;
     histories = other.histories;
-  }
-
-  private int compare(int at, byte[] key) {
-    return Arrays.compareUnsigned(keys, start(at), ends[at], key, 0, key.length);
-  }
-
-  private int start(int at) {
-    return at == 0 ? 0 : ends[at - 1];
   }
 }

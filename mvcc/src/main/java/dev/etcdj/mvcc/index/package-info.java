@@ -2,7 +2,8 @@
 /// revision, in memory. Values are not here; a change is named by its revision, under which the
 /// backend holds it.
 ///
-/// Read in this order: [dev.etcdj.mvcc.index.Leaf] (what is kept per key),
+/// Read in this order: [dev.etcdj.mvcc.index.Leaf] (what is kept per key), with
+/// [dev.etcdj.mvcc.index.LeafKeys] and [dev.etcdj.mvcc.index.LeafRows],
 /// [dev.etcdj.mvcc.index.KeyIndex] (one writer), [dev.etcdj.mvcc.index.IndexView] (readers),
 /// [dev.etcdj.mvcc.index.IndexSums] (the bytes of a range).
 ///

@@ -9,6 +9,7 @@ import com.google.protobuf.ByteString;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -28,6 +29,11 @@ class KeyIndexTest {
 
   private record Change(long main, int sub, long create, long version) {}
 
+  /// The lengths of the prefixes that many keys have in common, around the longest that is shared.
+  private static final int[] STEMS = {0, 1, 30, LeafKeys.MAX_SHARED - 4, LeafKeys.MAX_SHARED};
+
+  private static final byte[] LETTERS = {0, 0x7f, (byte) 0x80, (byte) 0xff};
+
   private static final Change NEVER = new Change(0, 0, 0, 0);
 
   private final TreeMap<byte[], List<Change>> model = new TreeMap<>(Arrays::compareUnsigned);
@@ -35,21 +41,27 @@ class KeyIndexTest {
   private final KeyIndex index = new KeyIndex();
   private long main = 1;
   private long pruned = -1;
+  private boolean sharesPrefixes;
 
   @ParameterizedTest
-  @ValueSource(longs = {1, 2, 3, 4, 5, 6})
+  @ValueSource(longs = {1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 13})
   void tellsWhatTheChangesTell(long seed) {
     Random random = new Random(seed);
     int keys = seed % 2 == 0 ? 40 : 4000;
     int longest = seed % 3 == 0 ? 3000 : 12;
+    sharesPrefixes = seed > 6;
     List<Snapshot> snapshots = new ArrayList<>();
     for (int round = 0; round < 250; round++) {
-      main++;
+      // Revisions grow through every width of a column.
+      main += 1 + (seed % 4 == 3 ? 1L << round / 5 : 0);
       int writes = random.nextInt(20) == 0 ? 600 : 1 + random.nextInt(4);
       for (int sub = 0; sub < writes; sub++) {
         change(random, key(random, keys, longest), sub);
       }
-      if (random.nextInt(20) == 0) {
+      if (round % 100 == 99) {
+        deleteMostKeys(random, writes);
+        prune(main, random);
+      } else if (random.nextInt(20) == 0) {
         prune(pruned + random.nextLong(main - pruned + 1), random);
       }
       IndexView view = index.freeze();
@@ -57,16 +69,48 @@ class KeyIndexTest {
         TreeCheck.of(view);
       }
       verify(random, view, model, keys, longest);
-      if (random.nextInt(40) == 0) {
+      if (round % 40 == 18) {
         snapshots.add(new Snapshot(view, copyOf(model), pruned, main));
       }
+    }
+    IndexView rebuilt = rebuilt(random);
+    TreeCheck.of(rebuilt);
+    for (int i = 0; i < 20; i++) {
+      verify(random, rebuilt, model, keys, longest);
     }
     for (Snapshot old : snapshots) {
       main = old.main;
       pruned = old.pruned;
       verify(random, old.view, old.model, keys, longest);
     }
-    assertTrue(snapshots.size() > 1, snapshots.size() + " snapshots");
+  }
+
+  /// The next prune then merges leaves, and removes keys that others share their prefixes with.
+  private void deleteMostKeys(Random random, int firstSub) {
+    int sub = firstSub;
+    for (Map.Entry<byte[], List<Change>> entry : model.entrySet()) {
+      if (random.nextInt(8) > 0 && entry.getValue().getLast().version > 0) {
+        assertTrue(index.delete(entry.getKey(), main, sub));
+        entry.getValue().add(new Change(main, sub++, 0, 0));
+      }
+    }
+  }
+
+  /// Loads the changes as a start does, without some of those that a compaction removes.
+  private IndexView rebuilt(Random random) {
+    TreeMap<Change, byte[]> rows =
+        new TreeMap<>(Comparator.comparingLong(Change::main).thenComparingInt(Change::sub));
+    model.forEach(
+        (key, changes) -> {
+          int visible = changes.indexOf(seen(changes, pruned));
+          changes.stream()
+              .skip(random.nextInt(Math.max(0, visible) + 1))
+              .forEach(c -> rows.put(c, key));
+        });
+    KeyIndex loaded = new KeyIndex();
+    rows.forEach((c, key) -> loaded.load(key, c.main, c.sub, c.create, c.version, 0));
+    loaded.trim();
+    return loaded.freeze();
   }
 
   private record Snapshot(
@@ -169,9 +213,11 @@ class KeyIndexTest {
   }
 
   /// Superseded changes that a read at `pruned` or later may show, or that end what it shows.
+  /// The newest put is not in the history, even after its deletion.
   private int keptHistory(List<Change> changes) {
     int kept = 0;
-    for (int i = 0; i + 1 < changes.size(); i++) {
+    int newestPut = changes.size() - (changes.getLast().version > 0 ? 1 : 2);
+    for (int i = 0; i < newestPut; i++) {
       boolean shown = changes.get(i).version > 0 && changes.get(i + 1).main > pruned;
       kept += changes.get(i).main > pruned || shown ? 1 : 0;
     }
@@ -249,10 +295,25 @@ class KeyIndexTest {
     return pool.computeIfAbsent(
         random.nextInt(keys),
         number -> {
+          if (sharesPrefixes) {
+            return nestedKey(number, longest);
+          }
           byte[] key = new byte[1 + number * 7919 % longest];
           new Random(number).nextBytes(key);
           return key;
         });
+  }
+
+  /// A stem and up to seven of four letters, so that many keys are prefixes of others. Some keys
+  /// are empty, and with a high `longest` some are too long to share a leaf.
+  private static byte[] nestedKey(int number, int longest) {
+    Random random = new Random(number * 7919L);
+    int stem = random.nextInt(100) == 0 ? 30 * longest : STEMS[random.nextInt(STEMS.length)];
+    byte[] key = new byte[number == 0 ? 0 : stem + random.nextInt(8)];
+    for (int i = 0; i < key.length; i++) {
+      key[i] = LETTERS[i < stem ? i % LETTERS.length : random.nextInt(LETTERS.length)];
+    }
+    return key;
   }
 
   private static String show(byte[] key, Change change) {
@@ -276,6 +337,7 @@ class KeyIndexTest {
   }
 
   private static String show(IndexEntry entry) {
+    assertEquals(entry.copy().key().length, entry.keyLength());
     return show(
         entry.key(), new Change(entry.modMain(), entry.modSub(), entry.create(), entry.version()));
   }

@@ -7,8 +7,9 @@ import java.util.Arrays;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
-/// The tree's invariants: keys ascend and lie where separators say, no node is overfull, live
-/// counts and bytes add up, no change is newer than `maxMod`, all leaves are equally deep.
+/// The tree's invariants: keys ascend and lie where separators say, each shares all it can
+/// with the key before it, no node is overfull, live counts and bytes add up, no change is newer
+/// than `maxMod`, all leaves are equally deep.
 final class TreeCheck {
   int keys;
   int historyRows;
@@ -60,17 +61,20 @@ final class TreeCheck {
     bytes += leaf.bytes();
     assertTrue(leaf.size() > 0 || depth == 0);
     assertTrue(leaf.size() <= Leaf.MAX_ENTRIES);
-    assertEquals(leaf.liveBefore(leaf.size()), leaf.live);
+    assertEquals(IntStream.range(0, leaf.size()).filter(leaf::isLive).count(), leaf.live);
     assertEquals(
         IntStream.range(0, leaf.size()).mapToLong(leaf::liveBytesOf).sum(), leaf.liveBytes);
     assertEquals(
         IntStream.range(0, leaf.size()).mapToLong(leaf::historyBytesOf).sum(), leaf.historyBytes);
     for (int i = 0; i < leaf.size(); i++) {
-      byte[] key = leaf.key(i);
+      byte[] key = leaf.keys().get(i);
+      int shared = i == 0 ? 0 : Math.min(Arrays.mismatch(last, key), LeafKeys.MAX_SHARED);
+      assertEquals(shared, leaf.keys().shared(i));
       assertTrue(last == null || Arrays.compareUnsigned(last, key) < 0);
       assertTrue(from == null || Arrays.compareUnsigned(from, key) <= 0);
       assertTrue(to == null || Arrays.compareUnsigned(key, to) < 0);
-      assertTrue(leaf.mods[i] <= leaf.maxMod);
+      assertTrue(leaf.get(i, LeafRows.MOD) <= leaf.maxMod);
+      assertTrue(leaf.get(i, LeafRows.DELETED) <= leaf.maxMod);
       KeyHistory history = leaf.history(i);
       historyRows += history == null ? 0 : history.count();
       keys++;
