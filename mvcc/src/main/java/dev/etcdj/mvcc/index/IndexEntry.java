@@ -1,5 +1,6 @@
 package dev.etcdj.mvcc.index;
 
+import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /// A key and one of its puts, as the index knows them. Scans reuse one instance: [#copy] what is to
@@ -17,19 +18,23 @@ public sealed class IndexEntry {
 
   /// The entry of one scan, which builds each key from the one before it.
   static final class Scanned extends IndexEntry {
-    private byte @Nullable [] lastKey;
+    /// Begins with the key that was asked for last.
+    private byte[] buffer = {};
+
     private @Nullable Leaf lastLeaf;
     private int lastPosition;
 
     @Override
     public byte[] key() {
-      lastKey =
-          lastKey != null && lastLeaf == super.leaf && lastPosition == super.position - 1
-              ? super.leaf.keys().getAfter(super.position, lastKey)
-              : super.key();
-      lastLeaf = super.leaf;
+      int length = keyLength();
+      if (lastLeaf == super.leaf && lastPosition == super.position - 1 && length <= buffer.length) {
+        super.leaf.keys().copySuffix(super.position, buffer);
+      } else {
+        buffer = super.key();
+        lastLeaf = super.leaf;
+      }
       lastPosition = super.position;
-      return lastKey;
+      return Arrays.copyOf(buffer, length);
     }
   }
 
@@ -53,7 +58,7 @@ public sealed class IndexEntry {
     return history == null ? leaf.get(position, LeafRows.VERSION) : history.version(row);
   }
 
-  /// The key. The caller may keep the array, but must not change it.
+  /// Copy of the key.
   public byte[] key() {
     return leaf.keys().get(position);
   }

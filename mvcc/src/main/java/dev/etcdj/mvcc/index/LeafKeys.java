@@ -98,11 +98,9 @@ final class LeafKeys {
     return key;
   }
 
-  /// The same, but faster, for a caller that has the key before it.
-  byte[] getAfter(int at, byte[] previous) {
-    byte[] key = Arrays.copyOf(previous, length(at));
+  /// Turns the key before `at`, with which `key` begins, into key `at`.
+  void copySuffix(int at, byte[] key) {
     System.arraycopy(suffixes, start(at), key, shared(at), ends[at] - start(at));
-    return key;
   }
 
   /// Whether there is a first key, and it is ≤ `key`.
