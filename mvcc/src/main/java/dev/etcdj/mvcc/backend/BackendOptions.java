@@ -12,7 +12,6 @@ import java.util.function.LongSupplier;
 /// @param nanoClock monotonic
 /// @param wake tells the runner of [Backend#doWork] that [Backend#nanosUntilDue] has shrunk; any
 ///   thread, must not block
-/// @param recentValueBytes heap for the values that were compressed last, at the moment
 public record BackendOptions(
     int batchOperations,
     long batchBytes,
@@ -20,10 +19,7 @@ public record BackendOptions(
     long retryNanos,
     LongSupplier nanoClock,
     Runnable wake,
-    BackendListener listener,
-    LongSupplier recentValueBytes) {
-  static final LongSupplier RECENT_VALUE_BYTES = () -> 1 << 20;
-
+    BackendListener listener) {
   /// etcd's cadence: every 100 ms or 10 000 operations (LIM-22), or 64 MiB.
   public static BackendOptions of(LongSupplier nanoClock, Runnable wake) {
     return new BackendOptions(
@@ -33,59 +29,24 @@ public record BackendOptions(
         TimeUnit.SECONDS.toNanos(1),
         nanoClock,
         wake,
-        failure -> {},
-        RECENT_VALUE_BYTES);
+        failure -> {});
   }
 
   /// With another cadence.
   public BackendOptions withCadence(int operations, long intervalNanos) {
     return new BackendOptions(
-        operations,
-        batchBytes,
-        intervalNanos,
-        retryNanos,
-        nanoClock,
-        wake,
-        listener,
-        recentValueBytes);
+        operations, batchBytes, intervalNanos, retryNanos, nanoClock, wake, listener);
   }
 
   /// With memtables of another size.
   public BackendOptions withBatchBytes(long bytes) {
     return new BackendOptions(
-        batchOperations,
-        bytes,
-        batchIntervalNanos,
-        retryNanos,
-        nanoClock,
-        wake,
-        listener,
-        recentValueBytes);
-  }
-
-  /// With another amount of recent values.
-  public BackendOptions withRecentValueBytes(LongSupplier bytes) {
-    return new BackendOptions(
-        batchOperations,
-        batchBytes,
-        batchIntervalNanos,
-        retryNanos,
-        nanoClock,
-        wake,
-        listener,
-        bytes);
+        batchOperations, bytes, batchIntervalNanos, retryNanos, nanoClock, wake, listener);
   }
 
   /// With another listener.
   public BackendOptions withListener(BackendListener other) {
     return new BackendOptions(
-        batchOperations,
-        batchBytes,
-        batchIntervalNanos,
-        retryNanos,
-        nanoClock,
-        wake,
-        other,
-        recentValueBytes);
+        batchOperations, batchBytes, batchIntervalNanos, retryNanos, nanoClock, wake, other);
   }
 }

@@ -18,8 +18,7 @@ public final class LmdbBackend extends BatchedBackend {
   /// @throws dev.etcdj.proto.check.StorageException when the file is foreign, damaged or cut off,
   ///   is in use, or cannot be written
   public static LmdbBackend open(Path directory, LmdbOptions lmdb, BackendOptions options) {
-    LmdbOptions sized = lmdb.withRecentValueBytes(options.recentValueBytes());
-    LmdbEngine engine = LmdbEngine.open(directory, sized, options.nanoClock());
+    LmdbEngine engine = LmdbEngine.open(directory, lmdb, options.nanoClock());
     try {
       return new LmdbBackend(engine, options);
     } catch (RuntimeException e) {

@@ -86,7 +86,6 @@ final class LmdbFile {
   private final Map<String, Dbi<ByteBuffer>> optional = new HashMap<>();
 
   private final Dictionaries dictionaries = new Dictionaries();
-  private final RecentValues recent;
   private final Map<Bucket, Dbi<ByteBuffer>> dbis = new EnumMap<>(Bucket.class);
   private final ByteBuffer savedKey = direct(SAVED);
   private final int pageBytes;
@@ -117,7 +116,6 @@ final class LmdbFile {
     this.names = names;
     this.lock = lock;
     this.options = options;
-    this.recent = new RecentValues(options.recentValueBytes());
     this.env = env;
     this.inPlace = names.opened().equals(file);
     try (Txn<ByteBuffer> txn = env.txnWrite()) {
@@ -419,10 +417,6 @@ final class LmdbFile {
 
   Dictionaries dictionaries() {
     return dictionaries;
-  }
-
-  RecentValues recent() {
-    return recent;
   }
 
   StoreFormat format() {

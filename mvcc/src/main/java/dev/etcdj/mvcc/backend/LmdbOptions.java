@@ -1,7 +1,5 @@
 package dev.etcdj.mvcc.backend;
 
-import java.util.function.LongSupplier;
-
 /// How the LMDB file is opened.
 ///
 /// @param mapBytes most bytes the file can grow to, well above the quota, because deletions copy
@@ -11,13 +9,8 @@ import java.util.function.LongSupplier;
 ///     be read
 /// @param compresses whether values that are written are compressed; compressed ones are read
 ///     either way
-/// @param recentValueBytes heap for the values that were compressed last, at the moment
 public record LmdbOptions(
-    long mapBytes,
-    int maxReaders,
-    boolean unsafeNoFsync,
-    boolean compresses,
-    LongSupplier recentValueBytes) {
+    long mapBytes, int maxReaders, boolean unsafeNoFsync, boolean compresses) {
   /// 64 GiB, 4096 readers, every commit synced, values compressed.
   public static final LmdbOptions DEFAULT = new LmdbOptions(64L << 30, 4096);
 
@@ -28,18 +21,14 @@ public record LmdbOptions(
 
   /// Compresses values.
   public LmdbOptions(long mapBytes, int maxReaders, boolean unsafeNoFsync) {
-    this(mapBytes, maxReaders, unsafeNoFsync, true, BackendOptions.RECENT_VALUE_BYTES);
+    this(mapBytes, maxReaders, unsafeNoFsync, true);
   }
 
   public LmdbOptions withUnsafeNoFsync(boolean unsafe) {
-    return new LmdbOptions(mapBytes, maxReaders, unsafe, compresses, recentValueBytes);
+    return new LmdbOptions(mapBytes, maxReaders, unsafe, compresses);
   }
 
   public LmdbOptions withCompression(boolean on) {
-    return new LmdbOptions(mapBytes, maxReaders, unsafeNoFsync, on, recentValueBytes);
-  }
-
-  LmdbOptions withRecentValueBytes(LongSupplier bytes) {
-    return new LmdbOptions(mapBytes, maxReaders, unsafeNoFsync, compresses, bytes);
+    return new LmdbOptions(mapBytes, maxReaders, unsafeNoFsync, on);
   }
 }

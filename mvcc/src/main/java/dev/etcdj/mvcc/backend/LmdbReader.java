@@ -161,9 +161,8 @@ final class LmdbReader implements Engine.Snapshot {
   }
 
   private byte[] unpack(byte[] key, ByteBuffer row, IntFunction<byte[]> buffers) {
-    PackedRow header = packed.load(key, row);
-    byte[] recent = header == null ? null : lmdb.recent().find(key, header);
-    return recent != null ? recent : packed.value(txn, buffers, _ -> {});
+    var _ = packed.load(key, row);
+    return packed.value(txn, buffers, _ -> {});
   }
 
   private boolean isPacked(Bucket bucket) {

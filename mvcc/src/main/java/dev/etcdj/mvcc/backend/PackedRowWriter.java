@@ -37,9 +37,6 @@ final class PackedRowWriter {
       return packer.length();
     }
     savedBytes += header.savedBytes();
-    if (header.compressed()) {
-      lmdb.recent().add(key, header, value);
-    }
     if (!Blobs.takes(key, header)) {
       return packer.length();
     }

@@ -4,8 +4,6 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
-import static org.junit.jupiter.api.Assertions.assertNull;
-import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -195,35 +193,6 @@ final class PackedStoreTest {
     // Without a dictionary such a value takes a page.
     assertTrue(bytesPerRow < 1_500, bytesPerRow + " bytes");
     assertRows();
-  }
-
-  @Test
-  void aRecentValueIsNotDecompressed() {
-    putPhrases(1);
-    try (ReadView view = backend.read()) {
-      assertSame(model.get(revision), view.get(Bucket.KEY, key(revision)));
-    }
-    assertTrue(savedBytes() > 0);
-  }
-
-  @Test
-  void recentValuesAreLimitedAndBelongToTheirRow() {
-    RowPacker packer = new RowPacker(new Dictionaries(), false);
-    byte[] older = noise(1_000);
-    byte[] newer = noise(1_000);
-    long[] maxBytes = {2_000};
-    RecentValues recent = new RecentValues(() -> maxBytes[0]);
-    recent.add(key(1), packer.pack(older), older);
-    recent.add(key(2), packer.pack(newer), newer);
-    assertNull(recent.find(key(1), packer.pack(older)));
-    assertSame(newer, recent.find(key(2), packer.pack(newer)));
-    assertNull(recent.find(key(2), packer.pack(older)));
-    assertNull(recent.find(key(1), packer.pack(newer)));
-
-    maxBytes[0] = 0;
-    recent.add(key(3), packer.pack(older), older);
-    assertNull(recent.find(key(2), packer.pack(newer)));
-    assertNull(recent.find(key(3), packer.pack(older)));
   }
 
   @Test

@@ -123,7 +123,6 @@ final class MemberParts {
         BackendOptions.of(nanoClock, wakeups.backend())
             .withCadence(config.storage().backendBatchLimit(), config.storage().backendBatchNanos())
             .withBatchBytes(memory.memtableBytes())
-            .withRecentValueBytes(memory::recentValueBytes)
             .withListener(backendEvents);
     MemberStorage storage;
     try {

@@ -67,16 +67,6 @@ public final class MemoryBudget {
     return Math.min(heapPercent(3), 64L << 20);
   }
 
-  /// What the values that the store compressed last may borrow from the pool at the moment.
-  public long recentValueBytes() {
-    return Math.min(pool.cacheBytes() / 2, maxRecentValueBytes());
-  }
-
-  /// It is small, because that cache shrinks only when the store writes.
-  private long maxRecentValueBytes() {
-    return Math.min(heapPercent(1), 4L << 20);
-  }
-
   /// The reserve for the top lists, the latest slow requests, and the audit log's queue.
   public long accountingBytes() {
     return Math.min(heapPercent(1), 16L << 20);
@@ -98,7 +88,6 @@ public final class MemoryBudget {
     bytes.put("proposals", proposalBytes());
     bytes.put("raft_log", raftLogBytes());
     bytes.put("memtable", memtableBytes());
-    bytes.put("recent_values", maxRecentValueBytes());
     bytes.put("accounting", accountingBytes());
     bytes.put("backup", backupBytes());
     return bytes;

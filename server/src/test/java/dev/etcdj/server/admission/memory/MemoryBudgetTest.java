@@ -24,7 +24,6 @@ class MemoryBudgetTest {
             budget.proposalBytes()
                 + budget.raftLogBytes()
                 + 2 * budget.memtableBytes()
-                + budget.recentValueBytes()
                 + budget.accountingBytes()
                 + budget.backupBytes();
         assertTrue(
