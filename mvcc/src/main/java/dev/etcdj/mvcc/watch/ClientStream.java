@@ -286,6 +286,20 @@ final class ClientStream implements WatchStream {
     return marked.pending() + queued.eventCount();
   }
 
+  /// The first revision that a watcher needs, among those that need none below `oldest`;
+  /// [Long#MAX_VALUE] without one. Any thread. If a position is out of date, its watcher may have
+  /// to read the store.
+  long firstUnsentFrom(long oldest) {
+    long first = Long.MAX_VALUE;
+    if (hasUnsent()) {
+      for (StoreWatcher watcher : watchers.values()) {
+        long unsent = watcher.firstUnsent();
+        first = unsent >= oldest ? Math.min(first, unsent) : first;
+      }
+    }
+    return first;
+  }
+
   /// Lets the stream renew the [HistoryHolds] that it needs. Thread watch-sync.
   void requestRenewal() {
     if (fellBehind || hasUnsent()) {

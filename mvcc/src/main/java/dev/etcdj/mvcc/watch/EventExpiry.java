@@ -1,64 +1,75 @@
 package dev.etcdj.mvcc.watch;
 
 import dev.etcdj.proto.check.OwnedBy;
+import java.util.Collection;
 
-/// Frees recent events and chunks of history after a few seconds, down to a small reserve. By then
-/// the watchers that keep up have been sent them, and any other watcher reads them from the store.
-/// Meanwhile it trims both caches to their limit, which falls when others need the memory.
+/// Frees a recent event once the watchers that keep up have been sent it, so that its value dies
+/// young. Any other watcher reads it from the store. It also trims the cache of history.
 @OwnedBy("watch-sync")
 final class EventExpiry {
-  /// An event stays for one to two such intervals.
-  static final long INTERVAL_NANOS = 3_000_000_000L;
+  static final long INTERVAL_NANOS = 100_000_000;
 
-  static final long TRIM_NANOS = 250_000_000;
+  /// A watcher that has not taken an event after one to two such times does not keep up.
+  static final long MAX_LAG_NANOS = 3_000_000_000L;
 
-  private static final long MAX_RESERVE_BYTES = 2 << 20;
+  /// Each cache may keep this much, so that a light load needs no timer.
+  static final long RESERVE_BYTES = 256 << 10;
 
   private final SyncedGroup group;
   private final HistoryCache cache;
-  private final long reserveBytes;
+  private final Collection<ClientStream> streams;
 
   /// Whether an interval is running. The apply loop reads it in [#needsStart].
   private volatile boolean running;
 
   private long dueNanos;
-  private long trimDueNanos;
-  private long revisionAtStart;
 
-  EventExpiry(SyncedGroup group, HistoryCache cache, long ringBytes) {
+  /// The last revision at `lagStartNanos`.
+  private long lagRevision;
+
+  private long lagStartNanos;
+
+  EventExpiry(SyncedGroup group, HistoryCache cache, Collection<ClientStream> streams) {
     this.group = group;
     this.cache = cache;
-    this.reserveBytes = Math.min(MAX_RESERVE_BYTES, ringBytes / 4);
+    this.streams = streams;
   }
 
   /// Whether watch-sync must be woken to start an interval. Any thread.
   boolean needsStart() {
-    return !running && group.recent.bytes() > reserveBytes;
+    return !running && group.recent.bytes() > RESERVE_BYTES;
   }
 
   /// Ends the interval if it is over, and starts one if there is something to free.
   void run(long nowNanos) {
-    if (running && nowNanos - trimDueNanos >= 0) {
-      group.trim();
-      cache.trim(nowNanos);
-      trimDueNanos = nowNanos + TRIM_NANOS;
-    }
     if (running && nowNanos - dueNanos >= 0) {
-      group.expireThrough(revisionAtStart, reserveBytes);
-      cache.expire(reserveBytes);
+      expireEvents(nowNanos);
+      cache.trim(nowNanos);
       running = false;
     }
-    if (needsStart() || (!running && cache.bytes() > reserveBytes)) {
-      revisionAtStart = group.last();
+    if (needsStart() || (!running && cache.bytes() > RESERVE_BYTES)) {
       dueNanos = nowNanos + INTERVAL_NANOS;
-      trimDueNanos = nowNanos + TRIM_NANOS;
       running = true;
     }
   }
 
+  private void expireEvents(long nowNanos) {
+    // Read before the watchers' positions, which then cover all marks up to it.
+    long last = group.last();
+    long oldest = group.oldestRecent();
+    if (lagRevision < oldest || nowNanos - lagStartNanos >= MAX_LAG_NANOS) {
+      oldest = Math.max(oldest, lagRevision + 1);
+      lagRevision = last;
+      lagStartNanos = nowNanos;
+    }
+    long needed = last + 1;
+    for (ClientStream stream : streams) {
+      needed = Math.min(needed, stream.firstUnsentFrom(oldest));
+    }
+    group.expireBelow(needed, RESERVE_BYTES);
+  }
+
   long nanosUntilDue(long nowNanos) {
-    return running
-        ? Math.max(0, Math.min(dueNanos - nowNanos, trimDueNanos - nowNanos))
-        : Long.MAX_VALUE;
+    return running ? Math.max(0, dueNanos - nowNanos) : Long.MAX_VALUE;
   }
 }

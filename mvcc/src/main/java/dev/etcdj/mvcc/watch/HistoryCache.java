@@ -20,6 +20,9 @@ final class HistoryCache {
   /// A stream may take this long to look at a granted chunk before its claim expires.
   static final long CLAIM_NANOS = 100_000_000L;
 
+  /// A chunk goes when no stream has been granted it for this long.
+  static final long UNUSED_NANOS = 3_000_000_000L;
+
   private static final class Holding {
     /// Of the chunk and the previous values looked up for its events.
     long bytes;
@@ -27,13 +30,12 @@ final class HistoryCache {
     /// Streams that were granted the chunk and have not looked yet.
     int claims;
 
-    long claimedAtNanos;
+    /// When the chunk was added or last granted.
+    long usedAtNanos;
 
-    /// Whether the chunk was added or granted since the last call of [HistoryCache#expire].
-    boolean used = true;
-
-    Holding(long bytes) {
+    Holding(long bytes, long nowNanos) {
       this.bytes = bytes;
+      this.usedAtNanos = nowNanos;
     }
   }
 
@@ -80,8 +82,16 @@ final class HistoryCache {
     return !shortOfRoom;
   }
 
-  /// Gives back what exceeds the present limit. The newest chunk stays, because it may be in use.
+  /// Drops the unused chunks, and those that exceed the present limit. The newest chunk may exceed
+  /// it, because it may be in use.
   synchronized void trim(long nowNanos) {
+    for (var oldest = holdings.entrySet().iterator(); oldest.hasNext(); ) {
+      var each = oldest.next();
+      if (nowNanos - each.getValue().usedAtNanos >= UNUSED_NANOS) {
+        oldest.remove();
+        drop(each.getKey(), each.getValue());
+      }
+    }
     var _ = evict(nowNanos, 1);
   }
 
@@ -93,26 +103,12 @@ final class HistoryCache {
         bytes >= limit && holdings.size() > keptChunks && oldest.hasNext(); ) {
       var each = oldest.next();
       Holding holding = each.getValue();
-      if (holding.claims <= 0 || nowNanos - holding.claimedAtNanos >= CLAIM_NANOS) {
+      if (holding.claims <= 0 || nowNanos - holding.usedAtNanos >= CLAIM_NANOS) {
         oldest.remove();
         drop(each.getKey(), holding);
       }
     }
     return bytes < limit;
-  }
-
-  /// Drops the chunks that were not used since the last call, while more than `reserveBytes` are
-  /// held. The calls must be more than [#CLAIM_NANOS] apart.
-  synchronized void expire(long reserveBytes) {
-    for (var oldest = holdings.entrySet().iterator(); oldest.hasNext(); ) {
-      var each = oldest.next();
-      Holding holding = each.getValue();
-      if (!holding.used && bytes > reserveBytes) {
-        oldest.remove();
-        drop(each.getKey(), holding);
-      }
-      holding.used = false;
-    }
   }
 
   synchronized long bytes() {
@@ -128,7 +124,7 @@ final class HistoryCache {
     return shortOfRoom;
   }
 
-  synchronized void add(HistoryChunk chunk) {
+  synchronized void add(HistoryChunk chunk, long nowNanos) {
     HistoryChunk[] old = chunks;
     int at = indexAbove(old, chunk.from);
     assert at == 0 || old[at - 1].through < chunk.from;
@@ -137,7 +133,7 @@ final class HistoryCache {
     System.arraycopy(old, at, grown, at + 1, old.length - at);
     grown[at] = chunk;
     chunks = grown;
-    holdings.put(chunk, new Holding(chunk.bytes));
+    holdings.put(chunk, new Holding(chunk.bytes, nowNanos));
     bytes += chunk.bytes;
   }
 
@@ -146,8 +142,7 @@ final class HistoryCache {
     Holding holding = holdings.get(chunk);
     if (holding != null) {
       holding.claims++;
-      holding.used = true;
-      holding.claimedAtNanos = nowNanos;
+      holding.usedAtNanos = nowNanos;
     }
   }
 

@@ -178,7 +178,7 @@ final class HistoryLoader {
         history.load(
             from, Math.min(to, cache.nextCovered(from) - 1), chunkBytes(), group.largeBytes);
     if (chunk != null) {
-      cache.add(chunk);
+      cache.add(chunk, nanoClock.getAsLong());
     }
     return chunk;
   }

@@ -7,7 +7,7 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /// The last revisions without a gap, bounded by count and bytes; the oldest make room. Below these
-/// bounds [EventExpiry] drops the old ones.
+/// bounds [EventExpiry] drops those that have been sent.
 ///
 /// [SyncedGroup] adds and removes them under its lock. Any thread reads them without a lock: it
 /// finds a revision or learns that it is gone.
@@ -74,12 +74,7 @@ final class RecentEvents {
     slots.set(slot(events.revision), events);
     next = events.revision + 1;
     bytes.addAndGet(events.weight());
-    trim();
-  }
-
-  /// Drops the oldest revisions that exceed the present limit. Under the group's lock.
-  void trim() {
-    expireThrough(next, maxBytes.getAsLong());
+    expireBelow(first, 0);
   }
 
   /// Accounts for what an event grew by.
@@ -99,10 +94,12 @@ final class RecentEvents {
     return known != null ? known : event.encodeWithPrevious(values);
   }
 
-  /// Drops the revisions up to `revision` while more than `reserveBytes` are held. The newest
-  /// stays. Under the group's lock.
-  void expireThrough(long revision, long reserveBytes) {
-    while (first <= revision && bytes.get() > reserveBytes && next - first > 1) {
+  /// Drops the oldest revisions that exceed the present limit, and those below `revision` while
+  /// more than `reserveBytes` are held. The newest stays. Under the group's lock.
+  void expireBelow(long revision, long reserveBytes) {
+    long limit = maxBytes.getAsLong();
+    long reserve = Math.min(reserveBytes, limit);
+    while (next - first > 1 && bytes.get() > (first < revision ? reserve : limit)) {
       dropFirst();
     }
   }
@@ -112,6 +109,11 @@ final class RecentEvents {
     while (first < next) {
       dropFirst();
     }
+  }
+
+  /// The oldest revision that is kept. Under the group's lock.
+  long first() {
+    return first;
   }
 
   long bytes() {

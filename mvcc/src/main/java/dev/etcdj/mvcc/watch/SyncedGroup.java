@@ -25,10 +25,6 @@ final class SyncedGroup {
   /// that costs nothing until its stream asks again.
   private static final int MAX_PENDING = 128;
 
-  /// Revisions kept after the last watcher has gone, for watchers that come back. A watcher that
-  /// comes later reads history: the collector would only move events that nobody asks for.
-  static final int MAX_UNWATCHED = 4096;
-
   /// Entries taken out under the lock at one go when a stream closes, so that no commit waits long.
   private static final int CLOSE_SLICE = 128;
 
@@ -44,10 +40,6 @@ final class SyncedGroup {
   /// Watchers of all streams, synced or not.
   @GuardedBy("this")
   private int open;
-
-  /// Revisions in a row that nobody watched.
-  @GuardedBy("this")
-  private long unwatched;
 
   /// Streams that wait for the commit in progress. See [#signalAt].
   private final Set<StreamInbox> awaitingCommit = ConcurrentHashMap.newKeySet();
@@ -107,8 +99,7 @@ final class SyncedGroup {
   /// @return the streams to wake, outside the lock
   private synchronized List<MarkedStream> mark(long revision, List<StoreEvent> events) {
     Check.that(revision > last, "watchers are given revision %d after %d", revision, last);
-    unwatched = open > 0 ? 0 : unwatched + 1;
-    if (unwatched > MAX_UNWATCHED) {
+    if (open == 0) {
       recent.clear();
       last = revision;
       return List.of();
@@ -191,14 +182,14 @@ final class SyncedGroup {
     return all;
   }
 
-  /// See [RecentEvents#expireThrough].
-  synchronized void expireThrough(long revision, long reserveBytes) {
-    recent.expireThrough(revision, reserveBytes);
+  /// See [RecentEvents#first].
+  synchronized long oldestRecent() {
+    return recent.first();
   }
 
-  /// See [RecentEvents#trim].
-  synchronized void trim() {
-    recent.trim();
+  /// See [RecentEvents#expireBelow].
+  synchronized void expireBelow(long revision, long reserveBytes) {
+    recent.expireBelow(revision, reserveBytes);
   }
 
   /// Takes a new watcher in.

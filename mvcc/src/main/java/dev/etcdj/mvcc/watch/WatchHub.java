@@ -87,7 +87,7 @@ public final class WatchHub implements KvStore.EventSink, AutoCloseable {
     this.requests = new HistoryRequests(wakeSync);
     this.loader = new HistoryLoader(group, history, requests, cache, options, nanoClock);
     this.timers = new ProgressTimers(wakeSync);
-    this.expiry = new EventExpiry(group, cache, options.cacheBytes().getAsLong());
+    this.expiry = new EventExpiry(group, cache, openStreams);
   }
 
   /// Sets the store to read history from, before the first stream is opened.

@@ -47,12 +47,12 @@
 /// `Marks`, `StreamInbox` and `WatchEvent` carry values between threads without a lock; each says
 /// of every field who writes it.
 ///
-/// Bounds: recent events by revisions and bytes; chunks of history by bytes, and while streams
-/// claim all of them no further one is read, for at most 100 ms; marks by one place per watcher;
-/// requests by one per stream; control answers by [WatchStream#acceptsControl]; a response to an
-/// unsynced watcher by revisions and bytes; watchers by `StreamMemory`. Of a large revision the
-/// containers hold only the index: `LargeResponse` reads its events into memory that the stream has
-/// reserved.
+/// Bounds: recent events by revisions and bytes, and `EventExpiry` drops those that were sent;
+/// chunks of history by bytes, and while streams claim all of them no further one is read, for at
+/// most 100 ms; marks by one place per watcher; requests by one per stream; control answers by
+/// [WatchStream#acceptsControl]; a response to an unsynced watcher by revisions and bytes; watchers
+/// by `StreamMemory`. Of a large revision the containers hold only the index: `LargeResponse` reads
+/// its events into memory that the stream has reserved.
 ///
 /// Invariants:
 /// - `last` of the group reaches a revision only when every synced watcher it concerns is marked.

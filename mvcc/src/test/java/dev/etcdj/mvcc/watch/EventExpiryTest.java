@@ -1,5 +1,8 @@
 package dev.etcdj.mvcc.watch;
 
+import static dev.etcdj.mvcc.watch.EventExpiry.INTERVAL_NANOS;
+import static dev.etcdj.mvcc.watch.EventExpiry.MAX_LAG_NANOS;
+import static dev.etcdj.mvcc.watch.EventExpiry.RESERVE_BYTES;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
@@ -8,12 +11,19 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/// Guarantee: events stay in memory for some seconds, then only a reserve of them does, and a
-/// watcher that comes later misses none. Method: a hub with its own clock and a ring of 1 MiB.
+/// Guarantee: an event leaves the heap when the watchers that keep up have it, and no earlier. Any
+/// other watcher reads the store, and misses none. Method: a hub with its own clock and a ring of
+/// 1 MiB.
 class EventExpiryTest {
-  private static final long RESERVE_BYTES = (1 << 20) / 4;
-
   private final Rig rig = new Rig();
+  private final RecentEvents recent = rig.hub.group.recent;
+
+  private Rig.Client watch(Rig.Spec spec) {
+    Rig.Client client = rig.client();
+    client.stream.create(spec.spec());
+    assertNotNull(client.stream.poll());
+    return client;
+  }
 
   /// Writes 500 kB, and returns the first revision.
   private long writeFifty() {
@@ -21,45 +31,67 @@ class EventExpiryTest {
     for (int i = 0; i < 50; i++) {
       rig.write("k=" + "x".repeat(10_000));
     }
+    rig.hub.doWork();
     return first;
   }
 
   private void pass(long nanos) {
-    rig.nowNanos += nanos;
-    rig.hub.doWork();
+    for (long left = nanos; left > 0; left -= INTERVAL_NANOS) {
+      rig.nowNanos += INTERVAL_NANOS;
+      rig.hub.doWork();
+    }
+  }
+
+  private static long events(List<String> responses) {
+    return String.join(" ", responses).chars().filter(c -> c == '#').count();
   }
 
   @Test
-  void recentEventsGoAfterAnIntervalAndNoEarlier() {
-    long old = writeFifty();
+  void sentEventsLeaveAfterOneInterval() {
+    Rig.Client client = watch(Rig.key("k"));
+    watch(Rig.key("quiet"));
+    writeFifty();
     assertTrue(rig.agentWakes > 0);
-    pass(0);
-    assertEquals(EventExpiry.TRIM_NANOS, rig.hub.nanosUntilDue());
-    pass(EventExpiry.INTERVAL_NANOS - 1);
-    long young = writeFifty();
-    assertNotNull(rig.hub.group.recent.get(old));
-    pass(1);
-    assertNull(rig.hub.group.recent.get(young - 1));
-    assertNotNull(rig.hub.group.recent.get(young));
-    pass(EventExpiry.INTERVAL_NANOS);
-    assertEquals(RESERVE_BYTES, rig.hub.group.recent.bytes(), 11_000);
+    client.read();
+    pass(INTERVAL_NANOS);
+    assertEquals(RESERVE_BYTES, recent.bytes(), 11_000);
     assertEquals(Long.MAX_VALUE, rig.hub.nanosUntilDue());
+  }
+
+  @Test
+  void eventsStayFromTheSlowestWatcherThatKeepsUp() { // WATCH-45
+    Rig.Client fast = watch(Rig.key("k"));
+    Rig.Client slow = watch(Rig.key("k"));
+    long first = writeFifty();
+    fast.read();
+    for (int i = 0; i < 5; i++) {
+      assertNotNull(slow.stream.poll());
+    }
+    pass(MAX_LAG_NANOS);
+    assertNull(recent.get(first + 4));
+    assertEquals(45, slow.read().size());
+  }
+
+  @Test
+  void aStalledWatcherHoldsEventsOnlyOnceAndThenReadsTheStore() {
+    Rig.Client stalled = watch(Rig.key("k"));
+    writeFifty();
+    pass(2 * MAX_LAG_NANOS);
+    assertTrue(recent.bytes() <= RESERVE_BYTES);
+    writeFifty();
+    pass(INTERVAL_NANOS);
+    assertTrue(recent.bytes() <= RESERVE_BYTES);
+    assertEquals(100, events(stalled.readAll()));
   }
 
   @Test
   void aLateWatcherReadsHistoryWhichGoesInTurn() {
     long first = writeFifty();
-    writeFifty();
-    pass(0);
-    pass(EventExpiry.INTERVAL_NANOS);
-    Rig.Client client = rig.client();
-    client.stream.create(Rig.key("k").from(first).spec());
-    List<String> read = client.readAll();
-    assertEquals(100, String.join(" ", read).chars().filter(c -> c == '#').count());
-    pass(EventExpiry.INTERVAL_NANOS);
+    assertEquals(50, events(watch(Rig.key("k").from(first)).readAll()));
+    pass(HistoryCache.UNUSED_NANOS - INTERVAL_NANOS);
     assertTrue(rig.hub.cache.bytes() > RESERVE_BYTES);
-    pass(EventExpiry.INTERVAL_NANOS);
-    assertTrue(rig.hub.cache.bytes() <= RESERVE_BYTES);
+    pass(INTERVAL_NANOS);
+    assertEquals(0, rig.hub.cache.bytes());
     assertEquals(Long.MAX_VALUE, rig.hub.nanosUntilDue());
   }
 }

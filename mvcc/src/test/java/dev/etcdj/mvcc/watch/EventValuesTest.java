@@ -46,7 +46,7 @@ class EventValuesTest {
   /// Adds a chunk of the revisions 4 to 6, in which only revision 5 has events.
   private void addHistory(StoreEvent... events) {
     RevisionEvents[] revisions = {RevisionEvents.of(5, List.of(events), Long.MAX_VALUE)};
-    history.add(new HistoryChunk(4, 6, revisions, 1));
+    history.add(new HistoryChunk(4, 6, revisions, 1), 0);
   }
 
   private static StoreEvent put(String key, long main, int sub) {

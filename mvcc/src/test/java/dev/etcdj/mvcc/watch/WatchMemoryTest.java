@@ -74,6 +74,7 @@ final class WatchMemoryTest implements StreamMemory {
 
   @Test
   void bothCachesShrinkWithoutAWriteWhenTheirLimitFalls() {
+    create(1);
     for (int i = 0; i < 200; i++) {
       rig.write("a=" + "v".repeat(10_000));
     }
@@ -83,7 +84,7 @@ final class WatchMemoryTest implements StreamMemory {
     assertTrue(Math.min(rig.hub.group.recent.bytes(), rig.hub.cache.bytes()) > cacheBytes / 2);
 
     cacheBytes = 100_000;
-    rig.nowNanos += EventExpiry.TRIM_NANOS;
+    rig.nowNanos += EventExpiry.INTERVAL_NANOS;
     rig.hub.doWork();
 
     assertTrue(Math.max(rig.hub.group.recent.bytes(), rig.hub.cache.bytes()) <= cacheBytes);
