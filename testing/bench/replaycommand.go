@@ -232,6 +232,7 @@ func (o *replayOptions) startCluster(side Side, members, nodes int) (b *Bench, c
 	config = o.config
 	config.Size = o.size(nodes)
 	side.Secure, side.Flags, side.Quota = o.tls, nil, 64<<30
+	side.LogsCollector = !side.isEtcd()
 	cluster := time.Now().Format("20060102-150405.000") // a backup URL serves one cluster only
 	for _, flag := range o.memberFlags {
 		side.Flags = append(side.Flags, strings.ReplaceAll(flag, "{cluster}", cluster))

@@ -109,6 +109,7 @@ func (t *replayTable) coldRows() {
 func (t *replayTable) loadRows() {
 	o := t.options
 	t.costRows()
+	t.collectorRows()
 	t.perMember("data directory", func(p played) float64 { return float64(p.diskBytes) })
 	t.writeRows()
 	t.measured("watch lag p50, ms", func(p played) float64 { return millisOrNever(p.Lag, p.Lag.P50) })

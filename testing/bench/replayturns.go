@@ -19,6 +19,7 @@ type played struct {
 	generatorCPU time.Duration
 	diskBytes    int64        // of all members, at the end
 	counts       kernelCounts // with --counts
+	collections  collections
 	// In a turn that starts members, these are the times from that start until they served, and until the load began.
 	serves, loadBegins time.Duration
 	// partlyMetered is true if the usage covers only the end of the turn.
@@ -179,6 +180,7 @@ func (s *stage) meter(p *played) (stop func() (Usage, error)) {
 	}
 	servers, err1 := cluster.Usage()
 	generator, err2 := processUsage(os.Getpid())
+	collected, err7 := cluster.collections()
 	return func() (Usage, error) {
 		serversAfter, err3 := cluster.Usage()
 		generatorAfter, err4 := processUsage(os.Getpid())
@@ -186,6 +188,8 @@ func (s *stage) meter(p *played) (stop func() (Usage, error)) {
 		var err5, err6 error
 		p.counts, err5 = stopCounts()
 		p.diskBytes, err6 = allocated(cluster.Dir)
-		return serversAfter, errors.Join(err1, err2, err3, err4, err5, err6)
+		collectedAfter, err8 := cluster.collections()
+		p.collections = collectedAfter.minus(collected)
+		return serversAfter, errors.Join(err1, err2, err3, err4, err5, err6, err7, err8)
 	}
 }

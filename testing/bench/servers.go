@@ -35,6 +35,8 @@ type Side struct {
 	PeerRoundTrip time.Duration
 	// SyncDelay is added to each fsync and fdatasync of a member.
 	SyncDelay time.Duration
+	// LogsCollector makes each JVM log its garbage collections beside its data.
+	LogsCollector bool
 	// portOffset is added to --base-port, for sides that run at the same time.
 	portOffset int
 }
@@ -167,6 +169,9 @@ func (m *Member) Start() error {
 	}
 	if m.hostsFile != "" {
 		o.Env = withJavaOption(o.Env, "-Djdk.net.hosts.file="+m.hostsFile)
+	}
+	if side.LogsCollector {
+		o.Env = withJavaOption(o.Env, "-Xlog:gc:file="+m.collectorLog()+"::filecount=0")
 	}
 	o.Flags = slices.Concat(o.Flags, side.Flags, m.flags)
 	process, err := startWithSyncDelay(side.SyncDelay, func() (*launch.Process, error) { return m.Member.Start(o) })
