@@ -103,32 +103,26 @@ memory_limit() {
 # take_memory_limit ARGUMENT…: sets the array `memory_options` to the JVM's options for the limit. The
 # JVM's own part is 128 MiB: classes, compiled code, stacks. Of the rest the heap gets 5/8 and the
 # buffers of connections a quarter and 8 MiB; what remains is for pages of the store's file.
+# Sets $heap_mib, and $young_mib for the least size of the young generation; both are empty without a limit.
 # $collector is the user's choice, if any. Without one, it becomes Serial for a very small heap.
 take_memory_limit() {
-  memory_options=()
-  local bytes rest heap
+  memory_options=() heap_mib='' young_mib=''
+  local bytes rest
   bytes=$(memory_limit "$@")
   [ -n "$bytes" ] || return 0
   rest=$(((bytes >> 20) - 128))
   [ "$rest" -ge 64 ] || rest=64
   # From 32 GiB on the JVM cannot compress references: objects grow, and the startup cache does not fit.
-  heap=$((rest * 5 / 8))
-  [ "$heap" -le 31744 ] || heap=31744
-  memory_options=("-Xmx${heap}m")
-  if [ "$heap" -lt 100 ] && [ "${collector:-Serial}" = Serial ]; then
+  heap_mib=$((rest * 5 / 8))
+  [ "$heap_mib" -le 31744 ] || heap_mib=31744
+  young_mib=$((rest < 384 ? rest / 16 : 24))
+  if [ "$heap_mib" -lt 100 ] && [ "${collector:-Serial}" = Serial ]; then
     # G1 gives a value of 1.1 MiB two whole regions. This heap has too few for the copies on a write's path,
     # and is small enough to be collected in one pause.
     collector=Serial
-    memory_options=(-XX:-UseG1GC -XX:+UseSerialGC "-Xms${heap}m" "-XX:MaxNewSize=$((rest / 8))m" "-Xmx${heap}m"
-      "-XX:NewSize=$((rest / 16))m")
-  elif [ "${collector:-G1}" = G1 ]; then
-    # A small heap has no room for a young generation that grows with it.
-    [ "$rest" -gt 1600 ] || memory_options=("-XX:MaxNewSize=$((heap < 100 ? rest / 8 : 64))m" "-Xmx${heap}m"
-      "-XX:NewSize=$((rest < 384 ? rest / 16 : 24))m")
-    # A small heap needs more regions than the launcher's size would give it.
-    [ "$rest" -gt 3200 ] || memory_options=(-XX:G1HeapRegionSize=1m "${memory_options[@]}")
+    memory_options=(-XX:+UseSerialGC "-Xms${heap_mib}m" "-XX:NewSize=${young_mib}m")
   fi
-  memory_options+=("-XX:MaxDirectMemorySize=$((rest / 4 + 8))m")
+  memory_options+=("-Xmx${heap_mib}m" "-XX:MaxDirectMemorySize=$((rest / 4 + 8))m")
 }
 
 # take_thread_limit: sets the array `thread_options`. Pools that are sized by the machine's cores can
@@ -142,7 +136,6 @@ take_thread_limit() {
       thread_options=(-XX:ParallelGCThreads=2 -XX:ConcGCThreads=1 -XX:CICompilerCount=2
         -Djdk.virtualThreadScheduler.maxPoolSize=4 -Djava.util.concurrent.ForkJoinPool.common.parallelism=2
         -Detcdj.maxPasswordThreads=4 "-Detcdj.maxListThreads=$((limit / 5))")
-      [ "${collector:-G1}" != G1 ] || thread_options+=(-XX:G1ConcRefinementThreads=2)
     fi
   done
 }

@@ -7,7 +7,7 @@ import java.util.function.Consumer;
 /// The threads that drive a member's agents. Stopped in the reverse order of their start.
 public final class AgentThreads implements AutoCloseable {
   /// A system property. With `false`, only an agent's own thread does its work: each
-  /// [Wakeup#invoke] is a plain wake-up (ADR 2).
+  /// [Wakeup#invoke] is a plain wake-up.
   static final String BORROW_THREADS = "etcdj.borrowThreads";
 
   private final boolean borrowsThreads = !"false".equals(System.getProperty(BORROW_THREADS));

@@ -132,11 +132,7 @@ public final class Main {
     if (initDaemon != null) {
       var _ = server.ready().thenRunAsync(() -> InitDaemon.notifyReady(initDaemon));
     }
-    MemberEnd end;
-    try (var _ = HeapHeadroom.follow(server::indexBytes)) {
-      end = server.ended().join();
-    }
-    return switch (end) {
+    return switch (server.ended().join()) {
       case MemberEnd.Restart _ -> {
         synchronized (STOPPING) {
           yield close(closing, 0) == 0 ? new Next.Start() : new Next.Exit(1);

@@ -5,7 +5,7 @@
 /// the whole JVM belong here, because an embedded member must leave them to its host.
 ///
 /// The main thread starts the member and closes it after a failure. After a signal, the signal
-/// handler's thread closes it. `HeapHeadroom` runs on the JVM's notification thread.
+/// handler's thread closes it.
 @NullMarked
 package dev.etcdj.server.main;
 

@@ -300,11 +300,6 @@ public final class RunningMember implements AutoCloseable {
     return raft.view().isLeader();
   }
 
-  /// The heap that the key index takes. Any thread.
-  public long indexBytes() {
-    return machine.state().kv().indexBytes();
-  }
-
   /// Whether this member has applied the addition of a member with these peer URLs. Any thread.
   public boolean knows(List<String> peerUrls) {
     return machine.membership().members().stream().anyMatch(one -> one.peerUrls().equals(peerUrls));

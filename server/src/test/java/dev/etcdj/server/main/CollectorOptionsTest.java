@@ -8,6 +8,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
@@ -51,7 +52,7 @@ class CollectorOptionsTest {
     "-XX:+UseSerialGC -Xmx512m, 8GiB, ''",
     "-XX:+UseParallelGC, 512MiB, ''",
     "-XX:+UseZGC, 256MiB, ''",
-    "'', 256MiB, -XX:MaxNewSize=16m -XX:NewSize=8m"
+    "'', 256MiB, -XX:NewSize=8m"
   })
   void anotherCollectorGetsNoOptionOfG1(String options, String limit, String tuning)
       throws Exception {
@@ -70,25 +71,72 @@ class CollectorOptionsTest {
     "@FILE, 8GiB, G1NewSizePercent += 30",
     "-XX:VMOptionsFile=FILE, 8GiB, G1NewSizePercent += 30",
     "-XX:GCPauseIntervalMillis=20, 8GiB, GCPauseIntervalMillis += 20",
+    "-XX:MinHeapFreeRatio=30, 8GiB, MinHeapFreeRatio += 30",
+    "-XX:MaxHeapFreeRatio=20, 8GiB, MaxHeapFreeRatio += 20",
+    "-XX:InitiatingHeapOccupancyPercent=45, 8GiB, InitiatingHeapOccupancyPercent += 45",
+    "-XX:+UseZGC -XX:+UseFastUnorderedTimeStamps, 8GiB, UseFastUnorderedTimeStamps += true",
     "-XX:MaxHeapFreeRatio=20, 256MiB, MaxHeapFreeRatio += 20",
     "-XX:+UseSerialGC -Xmaxf0.25, 8GiB, MaxHeapFreeRatio += 25"
   })
   void theJvmAcceptsAnOperatorsOptionBesideOurs(String options, String limit, String result)
       throws Exception {
     Path file = Files.writeString(root.resolve("options"), "-XX:G1NewSizePercent=30\n");
-    List<String> arguments = javaArguments(options.replace("FILE", file.toString()), limit);
-    List<String> command = new ArrayList<>(List.of(System.getProperty("java.home") + "/bin/java"));
-    command.addAll(arguments.subList(0, arguments.indexOf(Main.class.getName())));
-    command.addAll(List.of("-XX:+PrintFlagsFinal", "-version"));
-    String printed = run(new ProcessBuilder(command));
+    String printed = finalFlags(options.replace("FILE", file.toString()), limit);
     assertTrue(Pattern.compile(" " + result + " ").matcher(printed).find(), printed);
   }
 
+  /// Runs a real JVM with the launcher's options and then `more`.
+  private String java(String options, String limit, String... more) throws Exception {
+    List<String> arguments = javaArguments(options, limit);
+    List<String> command = new ArrayList<>(List.of(System.getProperty("java.home") + "/bin/java"));
+    command.addAll(arguments.subList(0, arguments.indexOf(Main.class.getName())));
+    command.addAll(List.of(more));
+    return run(new ProcessBuilder(command));
+  }
+
+  private String finalFlags(String options, String limit) throws Exception {
+    return java(options, limit, "-XX:+PrintFlagsFinal", "-version");
+  }
+
+  private static long flag(String flags, String name) {
+    Matcher value = Pattern.compile(" " + name + " += (\\d+) ").matcher(flags);
+    assertTrue(value.find(), flags);
+    return Long.parseLong(value.group(1));
+  }
+
+  /// Otherwise each marking would shrink the heap until the next one is due at once, or enlarge it.
   @Test
-  void aChosenG1IsTunedAlsoUnderASmallLimit() throws Exception {
-    List<String> arguments = javaArguments("-XX:+UseG1GC", "256MiB");
-    assertTrue(
-        arguments.containsAll(List.of("-XX:MaxGCPauseMillis=30", "-XX:G1HeapRegionSize=1m")),
-        arguments.toString());
+  void theOccupancyThatStartsAMarkingDoesNotResizeTheHeap() throws Exception {
+    String flags = finalFlags("", "8GiB");
+    long freePercent = 100 - flag(flags, "InitiatingHeapOccupancyPercent");
+    assertTrue(flag(flags, "MinHeapFreeRatio") < freePercent);
+    assertTrue(freePercent <= flag(flags, "MaxHeapFreeRatio"));
+  }
+
+  @ParameterizedTest
+  @CsvSource({"-XX:+UseG1GC, 256MiB, 1, 8", "'', 1GiB, 1, 24", "'', 128GiB, 4, 24"})
+  void g1IsSizedForTheLimit(String options, String limit, long regionMiB, long youngMiB)
+      throws Exception {
+    String flags = finalFlags(options, limit);
+    assertEquals(30, flag(flags, "MaxGCPauseMillis"));
+    assertEquals(regionMiB << 20, flag(flags, "G1HeapRegionSize"));
+    assertEquals(youngMiB << 20, flag(flags, "NewSize"));
+  }
+
+  /// With `-Xlog:disable`, JFR takes its log for enabled, and formats each event as text.
+  @Test
+  void aRecordingDoesNotLogItsEvents() throws Exception {
+    Path program =
+        Files.writeString(
+            root.resolve("Logs.java"),
+            """
+            void main() {
+              jdk.jfr.FlightRecorder.getFlightRecorder();
+              IO.print(jdk.jfr.internal.Logger.shouldLog(
+                  jdk.jfr.internal.LogTag.JFR_SYSTEM_EVENT, jdk.jfr.internal.LogLevel.INFO));
+            }
+            """);
+    String exports = "--add-exports=jdk.jfr/jdk.jfr.internal=ALL-UNNAMED";
+    assertEquals("false", java("", "8GiB", exports, program.toString()));
   }
 }

@@ -63,7 +63,7 @@ class LeastMemoryClusterTest {
   private static String[] launcherOptions() throws Exception {
     String script = ". ../../bin/lib/memory.sh; take_memory_limit %s; echo ${memory_options[@]}";
     Process shell = new ProcessBuilder("bash", "-c", script.formatted(LIMIT)).start();
-    String always = "-XX:-UseSerialGC -XX:+UseG1GC -XX:+ExitOnOutOfMemoryError -da ";
+    String always = "-XX:+ExitOnOutOfMemoryError -da ";
     return (always + new String(shell.getInputStream().readAllBytes(), UTF_8).strip()).split(" ");
   }
 
