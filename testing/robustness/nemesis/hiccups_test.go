@@ -8,7 +8,7 @@ import (
 
 func TestTheOptionsOfHiccupsReachTheRun(t *testing.T) {
 	t.Setenv("ETCDJ_NEMESIS_ROOT", "/checkout")
-	o, err := parseOptions([]string{"--hiccups=3,7-9", "--plays=2", "--server=etcd", "--release=none"})
+	o, err := parseOptions([]string{"--hiccups=3,7-9", "--plays=2", "--mixed", "--server=etcd", "--release=none"})
 	if err != nil || !slices.Equal(o.hiccups, []int64{3, 7, 8, 9}) || o.release != noRelease {
 		t.Fatalf("%+v, %v", o, err)
 	}

@@ -224,7 +224,7 @@ func (o *options) arguments(seed int64) []string {
 	if o.comparesHiccups() {
 		seeds := strings.ReplaceAll(strings.Trim(fmt.Sprint(o.hiccups), "[]"), " ", ",")
 		return []string{"--hiccups=" + seeds, fmt.Sprint("--plays=", o.plays), "--server=" + o.server, "--release=" + o.release,
-			"--memory-limit=" + o.memoryLimit}
+			"--memory-limit=" + o.memoryLimit, fmt.Sprint("--mixed=", o.mixed)}
 	}
 	faults := strings.Join(o.faults, ",")
 	if faults == "" {
