@@ -31,6 +31,7 @@ final class StreamReader {
   private static final long FIRST_REDIAL_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
 
   static final long REDIAL_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+  private static final String CLOSED = "closed by the peer";
   private static final int MAX_LINE_BYTES = 4 << 10;
   private static final int MAX_HEADER_BYTES = 16 << 10;
   private static final int MAX_PIECE_BYTES = 64 << 10;
@@ -127,15 +128,22 @@ final class StreamReader {
 
   /// Sends the request, judges the answer, and hands the body's bytes to the decoder behind it.
   private final class Answer extends ChannelInboundHandlerAdapter {
-    private String reason = "closed by the peer";
+    private String reason = CLOSED;
+
+    /// Whether the last response says that the peer does not know this member yet.
+    private boolean unknownToPeer;
 
     @Override
     public void handlerAdded(ChannelHandlerContext ctx) {
       if (stopped) {
         // It was stopped while it dialed, when there was no channel to close.
         ctx.close();
-        return;
+      } else {
+        request(ctx);
       }
+    }
+
+    private void request(ChannelHandlerContext ctx) {
       DefaultFullHttpRequest request =
           new DefaultFullHttpRequest(
               HttpVersion.HTTP_1_1,
@@ -162,6 +170,7 @@ final class StreamReader {
     }
 
     private void answered(ChannelHandlerContext ctx, HttpResponse head) {
+      unknownToPeer = false;
       if (head.decoderResult().isFailure()) {
         reason = "answer is no HTTP";
         ctx.close();
@@ -178,6 +187,7 @@ final class StreamReader {
       }
       if (status == 200 && !established) {
         established = true;
+        reason = CLOSED;
         context.client().order().streamOpened(Dialer.urlOf(ctx.channel()));
         ctx.pipeline().addLast(decoder()).addLast(new Sink());
         peer.readerUp(kind);
@@ -188,7 +198,23 @@ final class StreamReader {
       if (status == 410 && context.identity().isOwnCluster(head.headers())) {
         peer.removedByPeer();
       }
-      ctx.close();
+      unknownToPeer = status == 404 && context.identity().isOwnCluster(head.headers());
+      if (!unknownToPeer) {
+        ctx.close();
+      }
+    }
+
+    /// A peer that starts responds with 404 for a while. A new connection for each attempt would
+    /// make it compute TLS handshakes when it has the least CPU time to spare.
+    private void requestAgain(ChannelHandlerContext ctx) {
+      URI dialed = Dialer.urlOf(ctx.channel());
+      peer.urls().failed(dialed);
+      if (dialed.equals(peer.urls().current())) {
+        peer.dialFailed(kind, reason);
+        loop.schedule(() -> request(ctx), REDIAL_NANOS, TimeUnit.NANOSECONDS);
+      } else {
+        ctx.close();
+      }
     }
 
     private ChannelInboundHandlerAdapter decoder() {
@@ -206,7 +232,9 @@ final class StreamReader {
       } else {
         piece.release();
       }
-      if (piece instanceof LastHttpContent) {
+      if (piece instanceof LastHttpContent && unknownToPeer) {
+        requestAgain(ctx);
+      } else if (piece instanceof LastHttpContent) {
         ctx.close();
       }
     }

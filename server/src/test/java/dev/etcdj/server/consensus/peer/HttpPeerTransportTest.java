@@ -16,6 +16,8 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
@@ -242,6 +244,40 @@ class HttpPeerTransportTest {
       assertEquals(0, a.removedCalls.get());
     } finally {
       stranger.stop(0);
+    }
+  }
+
+  @Test
+  void aPeerThatStartsIsAskedAgainOnTheSameConnections() throws Exception {
+    List<Integer> ports = new CopyOnWriteArrayList<>();
+    HttpServer starting =
+        HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
+    starting.createContext(
+        "/raft/stream/",
+        exchange -> {
+          ports.add(exchange.getRemoteAddress().getPort());
+          exchange
+              .getResponseHeaders()
+              .set(PeerIdentity.CLUSTER_ID, Long.toHexString(TestMember.CLUSTER));
+          exchange.sendResponseHeaders(404, 1);
+          exchange.getResponseBody().write('\n');
+          exchange.close();
+        });
+    starting.start();
+    try (TestMember a = new TestMember(1);
+        TestMember b = new TestMember(2)) {
+      a.transport.addPeer(2, List.of("http://127.0.0.1:" + starting.getAddress().getPort()));
+      await(() -> ports.size() >= 6, "three attempts at each stream");
+      assertEquals(StreamKind.values().length, Set.copyOf(ports).size());
+
+      a.knows(b);
+      await(() -> b.transport.find(1) != null, "the streams move to the new URL, and get 404");
+      b.knows(a);
+      await(() -> a.transport.activeSince(2) != 0, "a stream opens");
+      b.transport.send(List.of(heartbeat(2, 1)));
+      assertEquals(heartbeat(2, 1), a.next());
+    } finally {
+      starting.stop(0);
     }
   }
 
