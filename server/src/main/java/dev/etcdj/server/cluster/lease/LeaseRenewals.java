@@ -20,12 +20,23 @@ import org.jspecify.annotations.Nullable;
 /// leads then, until its timeout. The pause doubles from a millisecond, in which a checkpoint may
 /// be reset, to a quarter of the election timeout.
 ///
+/// Pipelined keepalives wait for the leader in queues of their own. A leader that is etcd renews
+/// one lease for each request, so one stream's backlog would otherwise delay all other streams.
+///
 /// Any thread; never blocks. The callers bound the requests: a client stream limits its keepalives.
 public final class LeaseRenewals {
   private static final long FIRST_PAUSE_NANOS = 1_000_000L;
 
   /// @param timeoutNanos after which a request is not repeated (LEASE-43)
   public record Limits(long timeoutNanos, long electionTimeoutNanos) {}
+
+  /// The two queues to one leader.
+  private record Remote(RemoteLeader first, RemoteLeader pipelined) {
+    void abandonCalls() {
+      first.abandonCalls();
+      pipelined.abandonCalls();
+    }
+  }
 
   private final Limits limits;
   private final LocalLeader local;
@@ -35,7 +46,7 @@ public final class LeaseRenewals {
   private final Timers timers;
 
   /// The other member that was asked last. Callers that race may each use their own once.
-  private final AtomicReference<@Nullable RemoteLeader> remote = new AtomicReference<>();
+  private final AtomicReference<@Nullable Remote> remote = new AtomicReference<>();
 
   public LeaseRenewals(
       Limits limits,
@@ -55,14 +66,21 @@ public final class LeaseRenewals {
 
   /// Renews a lease (LEASE-41..43). Calls `done` once, on any thread.
   public void keepAlive(long id, Consumer<LeaseOutcome<Renewal>> done) {
-    new Request<Renewal>((leader, outcome) -> leader.renew(id, outcome), done).attempt();
+    keepAlive(id, false, done);
+  }
+
+  /// As the shorter form.
+  ///
+  /// @param pipelined whether an earlier keepalive of the same stream has no response yet
+  public void keepAlive(long id, boolean pipelined, Consumer<LeaseOutcome<Renewal>> done) {
+    new Request<Renewal>((leader, outcome) -> leader.renew(id, outcome), pipelined, done).attempt();
   }
 
   /// Asks for a lease's time to live (LEASE-61..65). Calls `done` once, on any thread.
   public void timeToLive(
       long id, boolean withKeys, Consumer<LeaseOutcome<Lessor.TimeToLive>> done) {
     new Request<Lessor.TimeToLive>(
-            (leader, outcome) -> leader.timeToLive(id, withKeys, outcome), done)
+            (leader, outcome) -> leader.timeToLive(id, withKeys, outcome), false, done)
         .attempt();
   }
 
@@ -78,14 +96,14 @@ public final class LeaseRenewals {
 
   /// Ends the attempts that wait for a former leader, so that they are repeated.
   public void leaderChanged() {
-    RemoteLeader former = remote.getAndSet(null);
+    Remote former = remote.getAndSet(null);
     if (former != null) {
       var _ = timers.after(0, former::abandonCalls);
     }
   }
 
   /// Returns null if no leader is known.
-  private @Nullable LeaseLeader leader() {
+  private @Nullable LeaseLeader leader(boolean pipelined) {
     RaftView view = raft.view();
     if (view.isLeader()) {
       return local;
@@ -94,31 +112,39 @@ public final class LeaseRenewals {
     if (member == null) {
       return null;
     }
-    RemoteLeader known = remote.get();
-    if (known == null || !known.isAt(member.peerUrls(), view.term())) {
+    List<String> urls = member.peerUrls();
+    Remote known = remote.get();
+    if (known == null || !known.first().isAt(urls, view.term())) {
       leaderChanged();
-      known = new RemoteLeader(calls, member.peerUrls(), view.term(), limits, timers::nanoTime);
+      known =
+          new Remote(
+              new RemoteLeader(calls, urls, view.term(), limits, timers::nanoTime),
+              new RemoteLeader(calls.inSecondQueue(), urls, view.term(), limits, timers::nanoTime));
       remote.set(known);
     }
-    return known;
+    return pipelined ? known.pipelined() : known.first();
   }
 
   /// One attempt runs at a time, and hands the fields to the next through the timers.
   private final class Request<T> {
     private final BiConsumer<LeaseLeader, Consumer<LeaseOutcome<T>>> ask;
+    private final boolean pipelined;
     private final Consumer<LeaseOutcome<T>> done;
     private final long deadlineNanos = timers.nanoTime() + limits.timeoutNanos();
     private long pauseNanos = FIRST_PAUSE_NANOS;
     private RpcError failure = RpcError.NO_LEADER;
 
     Request(
-        BiConsumer<LeaseLeader, Consumer<LeaseOutcome<T>>> ask, Consumer<LeaseOutcome<T>> done) {
+        BiConsumer<LeaseLeader, Consumer<LeaseOutcome<T>>> ask,
+        boolean pipelined,
+        Consumer<LeaseOutcome<T>> done) {
       this.ask = ask;
+      this.pipelined = pipelined;
       this.done = done;
     }
 
     void attempt() {
-      LeaseLeader leader = leader();
+      LeaseLeader leader = leader(pipelined);
       if (leader == null) {
         retry();
       } else {

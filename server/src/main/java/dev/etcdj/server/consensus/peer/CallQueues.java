@@ -27,7 +27,7 @@ final class CallQueues {
   static final long GROWTH_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
   /// The calls that share a queue.
-  record Kind(URI url, String path) {}
+  record Kind(URI url, String path, boolean secondQueue) {}
 
   /// What a queue needs of a call.
   interface Queued {

@@ -18,6 +18,12 @@ public interface PeerCalls {
     return this;
   }
 
+  /// Returns calls that wait for a connection in a second queue, so that a backlog of them does not
+  /// delay other calls of the same path.
+  default PeerCalls inSecondQueue() {
+    return this;
+  }
+
   /// Receives the one answer, on any thread. Must not block.
   @FunctionalInterface
   interface Answer {
@@ -31,6 +37,11 @@ public interface PeerCalls {
       @Override
       public PeerCalls repeatable() {
         return by(client.repeatable());
+      }
+
+      @Override
+      public PeerCalls inSecondQueue() {
+        return by(client.inSecondQueue());
       }
 
       @Override

@@ -35,6 +35,7 @@ public final class PeerClient {
   private final CallQueues queues;
   private final IdleConnections idle;
   private final boolean repeatsPosts;
+  private final boolean secondQueue;
 
   /// A client on connections of this dialer.
   public PeerClient(Dialer dialer) {
@@ -42,7 +43,7 @@ public final class PeerClient {
   }
 
   PeerClient(Dialer dialer, IdleConnections idle) {
-    this(dialer, new UrlOrder(), new CallQueues(dialer.nextLoop()), idle, false);
+    this(dialer, new UrlOrder(), new CallQueues(dialer.nextLoop()), idle, false, false);
   }
 
   private PeerClient(
@@ -50,17 +51,24 @@ public final class PeerClient {
       UrlOrder order,
       CallQueues queues,
       IdleConnections idle,
-      boolean repeatsPosts) {
+      boolean repeatsPosts,
+      boolean secondQueue) {
     this.dialer = dialer;
     this.order = order;
     this.queues = queues;
     this.idle = idle;
     this.repeatsPosts = repeatsPosts;
+    this.secondQueue = secondQueue;
   }
 
   /// Returns a client on the same connections, for requests that do no harm when they arrive twice.
   PeerClient repeatable() {
-    return new PeerClient(dialer, order, queues, idle, true);
+    return new PeerClient(dialer, order, queues, idle, true, secondQueue);
+  }
+
+  /// See [PeerCalls#inSecondQueue].
+  PeerClient inSecondQueue() {
+    return new PeerClient(dialer, order, queues, idle, repeatsPosts, true);
   }
 
   /// An answer: whatever status came.
@@ -163,7 +171,7 @@ public final class PeerClient {
         long timeoutNanos,
         int maxResponseBytes) {
       this.urls = order.sort(urls);
-      this.kind = new CallQueues.Kind(this.urls.getFirst(), path);
+      this.kind = new CallQueues.Kind(this.urls.getFirst(), path, secondQueue);
       this.method = method;
       this.path = path;
       this.body = body;

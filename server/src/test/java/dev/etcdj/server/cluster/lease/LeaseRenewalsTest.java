@@ -469,6 +469,27 @@ class LeaseRenewalsTest {
     assertEquals("not found", outcomes.getLast());
   }
 
+  /// LEASE-55: on etcd, one stream's keepalives never wait for those of another.
+  @Test
+  void theFirstKeepAliveOfAStreamDoesNotWaitForTheBacklogOfAnother() {
+    followSilentLeader();
+    forwarder =
+        (_, path, body, _, answer) -> {
+          if (path.equals(LeaseRoutes.KEEP_ALIVE)) {
+            open.add(new Post(body, answer));
+          } else {
+            answer.done(404, new byte[0]);
+          }
+        };
+    for (int id = 1; id <= 1_000; id++) {
+      renewals.keepAlive(id, true, _ -> {});
+    }
+    keepAlive(1_000);
+    assertArrayEquals(LeaseMessages.keepAliveRequest(1_000), open.getLast().body());
+    open.getLast().answer().done(200, LeaseMessages.keepAliveResponse(1_000, 30));
+    assertEquals(List.of("ttl 30"), outcomes);
+  }
+
   /// The two ends of a forward, joined without a network.
   @Test
   void theLeaderServesForwards() throws Exception {

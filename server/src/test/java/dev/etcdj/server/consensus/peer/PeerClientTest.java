@@ -126,6 +126,22 @@ class PeerClientTest {
   }
 
   @Test
+  void aBacklogInTheSecondQueueHoldsUpNoCallOfTheSamePath() throws Exception {
+    PeerClient first = client;
+    client = first.inSecondQueue();
+    var backlog = burst("/held", 2 * CallQueues.MAX_IN_FLIGHT);
+    held.acquire(CallQueues.MAX_IN_FLIGHT);
+
+    client = first;
+    var single = burst("/held", 1);
+    held.acquire();
+
+    release.complete(HttpReply.empty(200));
+    assertServed(single);
+    assertServed(backlog);
+  }
+
+  @Test
   void anIdleConnectionIsProbedAndClosedInTheEnd() throws Exception {
     client =
         new PeerClient(

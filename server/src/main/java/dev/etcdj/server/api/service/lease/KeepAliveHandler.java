@@ -167,7 +167,7 @@ final class KeepAliveHandler implements StreamHandler<LeaseKeepAliveRequest> {
         // Before the renewal: no client sees a lease renewed at a revision at which it was gone
         // already (LEASE-44).
         header = context.headers().encode(context.stores().kv().revision());
-        context.leases().keepAlive(request.getID(), this::received);
+        context.leases().keepAlive(request.getID(), pending.peek() != this, this::received);
       }
     }
 
