@@ -17,6 +17,11 @@ func inCgroup(cgroup string, command []string) []string {
 	return slices.Concat([]string{"sh", "-c", `echo $$ >"$0" && exec "$@"`, filepath.Join(cgroup, "cgroup.procs")}, command)
 }
 
+// moveToCgroup moves a running process with all its threads.
+func moveToCgroup(cgroup string, pid int) error {
+	return os.WriteFile(filepath.Join(cgroup, "cgroup.procs"), fmt.Append(nil, pid), 0o644)
+}
+
 // quotaPeriodMicros is the default of the kernel and of Kubernetes.
 const quotaPeriodMicros = 100_000
 

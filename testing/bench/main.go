@@ -78,6 +78,10 @@ func run(args []string) error {
 			return overloadCommand(args[1:])
 		case "fresh":
 			return freshCommand(args[1:])
+		case "first":
+			return firstCommand(args[1:])
+		case "rolling":
+			return rollingCommand(args[1:])
 		case "culprits":
 			return culpritsCommand(args[1:])
 		case "ordinary":
@@ -123,6 +127,8 @@ const usage = `usage: testing/bench/run replay [flags]       the load of a Kuber
        testing/bench/run neighbours [flags]   the replay beside clients that overload the member
        testing/bench/run overload [flags]     the replay alone, at twice the capacity
        testing/bench/run fresh [flags]        checks that a cluster that has just started fails no write
+       testing/bench/run first [flags]        the requests that three new members serve in their first second
+       testing/bench/run rolling [flags]      checks that a rolling restart with TLS loses no lease, also under a CPU quota
        testing/bench/run culprits [short] [flags]
                                               plants five culprits under the replay, which etcdctl-j must name
        testing/bench/run ordinary [flags]     generated work that etcd serves, under a memory limit

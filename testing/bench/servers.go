@@ -62,6 +62,7 @@ type Member struct {
 	joins      bool     // the member is added to a running cluster
 	flags      []string // of this member alone
 	hostsFile  string   // resolves names in place of DNS, if it is set
+	cgroup     string   // in which the member starts, if it is set
 	cluster    *Cluster
 	process    *launch.Process // nil until the first start
 }
@@ -156,7 +157,7 @@ func processesOf(members ...*Member) (all []*launch.Process) {
 // Start runs the member's process; its output goes to a file beside its data.
 func (m *Member) Start() error {
 	side := m.cluster.Side
-	o := launch.Options{Command: side.Command, Env: side.Env, Cluster: m.cluster.identities(), Existing: m.joins,
+	o := launch.Options{Command: inCgroup(m.cgroup, side.Command), Env: side.Env, Cluster: m.cluster.identities(), Existing: m.joins,
 		Flags: []string{"--quota-backend-bytes", fmt.Sprint(cmp.Or(side.Quota, 8<<30)), "--log-level", "warn"}}
 	if side.Secure {
 		o.ListenAlso, o.Certificate = []string{m.SecureURL}, side.PKI
