@@ -31,6 +31,10 @@ final class StreamReader {
   private static final long FIRST_REDIAL_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
 
   static final long REDIAL_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+
+  /// After this many responses of 404 the reader dials again, because the address may be outdated.
+  static final int MAX_REQUESTS_PER_CONNECTION = 20;
+
   private static final String CLOSED = "closed by the peer";
   private static final int MAX_LINE_BYTES = 4 << 10;
   private static final int MAX_HEADER_BYTES = 16 << 10;
@@ -133,6 +137,8 @@ final class StreamReader {
     /// Whether the last response says that the peer does not know this member yet.
     private boolean unknownToPeer;
 
+    private int requests;
+
     @Override
     public void handlerAdded(ChannelHandlerContext ctx) {
       if (stopped) {
@@ -144,6 +150,7 @@ final class StreamReader {
     }
 
     private void request(ChannelHandlerContext ctx) {
+      requests++;
       DefaultFullHttpRequest request =
           new DefaultFullHttpRequest(
               HttpVersion.HTTP_1_1,
@@ -209,7 +216,7 @@ final class StreamReader {
     private void requestAgain(ChannelHandlerContext ctx) {
       URI dialed = Dialer.urlOf(ctx.channel());
       peer.urls().failed(dialed);
-      if (dialed.equals(peer.urls().current())) {
+      if (dialed.equals(peer.urls().current()) && requests < MAX_REQUESTS_PER_CONNECTION) {
         peer.dialFailed(kind, reason);
         loop.schedule(() -> request(ctx), REDIAL_NANOS, TimeUnit.NANOSECONDS);
       } else {

@@ -268,7 +268,8 @@ class HttpPeerTransportTest {
         TestMember b = new TestMember(2)) {
       a.transport.addPeer(2, List.of("http://127.0.0.1:" + starting.getAddress().getPort()));
       await(() -> ports.size() >= 6, "three attempts at each stream");
-      assertEquals(StreamKind.values().length, Set.copyOf(ports).size());
+      assertEquals(StreamKind.values().length, Set.copyOf(ports.stream().limit(6).toList()).size());
+      await(() -> Set.copyOf(ports).size() > StreamKind.values().length, "a stream dials again");
 
       a.knows(b);
       await(() -> b.transport.find(1) != null, "the streams move to the new URL, and get 404");
