@@ -20,8 +20,8 @@ import org.jspecify.annotations.Nullable;
 /// leads then, until its timeout. The pause doubles from a millisecond, in which a checkpoint may
 /// be reset, to a quarter of the election timeout.
 ///
-/// Pipelined keepalives wait for the leader in queues of their own. A leader that is etcd renews
-/// one lease for each request, so one stream's backlog would otherwise delay all other streams.
+/// The backlog of a stream waits for the leader in a second queue. A leader that is etcd renews one
+/// lease for each request, so that backlog would otherwise delay all other streams.
 ///
 /// Any thread; never blocks. The callers bound the requests: a client stream limits its keepalives.
 public final class LeaseRenewals {
@@ -31,10 +31,10 @@ public final class LeaseRenewals {
   public record Limits(long timeoutNanos, long electionTimeoutNanos) {}
 
   /// The two queues to one leader.
-  private record Remote(RemoteLeader first, RemoteLeader pipelined) {
+  private record Remote(RemoteLeader first, RemoteLeader backlog) {
     void abandonCalls() {
       first.abandonCalls();
-      pipelined.abandonCalls();
+      backlog.abandonCalls();
     }
   }
 
@@ -71,9 +71,9 @@ public final class LeaseRenewals {
 
   /// As the shorter form.
   ///
-  /// @param pipelined whether an earlier keepalive of the same stream has no response yet
-  public void keepAlive(long id, boolean pipelined, Consumer<LeaseOutcome<Renewal>> done) {
-    new Request<Renewal>((leader, outcome) -> leader.renew(id, outcome), pipelined, done).attempt();
+  /// @param inBacklog whether many earlier keepalives of the same stream have no response yet
+  public void keepAlive(long id, boolean inBacklog, Consumer<LeaseOutcome<Renewal>> done) {
+    new Request<Renewal>((leader, outcome) -> leader.renew(id, outcome), inBacklog, done).attempt();
   }
 
   /// Asks for a lease's time to live (LEASE-61..65). Calls `done` once, on any thread.
@@ -103,7 +103,7 @@ public final class LeaseRenewals {
   }
 
   /// Returns null if no leader is known.
-  private @Nullable LeaseLeader leader(boolean pipelined) {
+  private @Nullable LeaseLeader leader(boolean inBacklog) {
     RaftView view = raft.view();
     if (view.isLeader()) {
       return local;
@@ -122,13 +122,13 @@ public final class LeaseRenewals {
               new RemoteLeader(calls.inSecondQueue(), urls, view.term(), limits, timers::nanoTime));
       remote.set(known);
     }
-    return pipelined ? known.pipelined() : known.first();
+    return inBacklog ? known.backlog() : known.first();
   }
 
   /// One attempt runs at a time, and hands the fields to the next through the timers.
   private final class Request<T> {
     private final BiConsumer<LeaseLeader, Consumer<LeaseOutcome<T>>> ask;
-    private final boolean pipelined;
+    private final boolean inBacklog;
     private final Consumer<LeaseOutcome<T>> done;
     private final long deadlineNanos = timers.nanoTime() + limits.timeoutNanos();
     private long pauseNanos = FIRST_PAUSE_NANOS;
@@ -136,15 +136,15 @@ public final class LeaseRenewals {
 
     Request(
         BiConsumer<LeaseLeader, Consumer<LeaseOutcome<T>>> ask,
-        boolean pipelined,
+        boolean inBacklog,
         Consumer<LeaseOutcome<T>> done) {
       this.ask = ask;
-      this.pipelined = pipelined;
+      this.inBacklog = inBacklog;
       this.done = done;
     }
 
     void attempt() {
-      LeaseLeader leader = leader(pipelined);
+      LeaseLeader leader = leader(inBacklog);
       if (leader == null) {
         retry();
       } else {

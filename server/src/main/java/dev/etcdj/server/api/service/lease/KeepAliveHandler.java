@@ -33,6 +33,9 @@ final class KeepAliveHandler implements StreamHandler<LeaseKeepAliveRequest> {
   /// The heap of one keepalive on its way to the leader. The stream's first one is not counted.
   private static final int PENDING_BYTES = 384;
 
+  /// A stream with more unanswered keepalives has a backlog, which must not delay other streams.
+  private static final int FEW_PENDING = 16;
+
   private static final long HELD_NANOS = 500_000_000L;
 
   private final LeaseOperations.KeepAlive operation;
@@ -167,7 +170,8 @@ final class KeepAliveHandler implements StreamHandler<LeaseKeepAliveRequest> {
         // Before the renewal: no client sees a lease renewed at a revision at which it was gone
         // already (LEASE-44).
         header = context.headers().encode(context.stores().kv().revision());
-        context.leases().keepAlive(request.getID(), pending.peek() != this, this::received);
+        boolean inBacklog = pending.size() > FEW_PENDING && pending.peek() != this;
+        context.leases().keepAlive(request.getID(), inBacklog, this::received);
       }
     }
 
