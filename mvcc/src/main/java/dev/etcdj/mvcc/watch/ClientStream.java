@@ -291,7 +291,8 @@ final class ClientStream implements WatchStream {
   /// to read the store.
   long firstUnsentFrom(long oldest) {
     long first = Long.MAX_VALUE;
-    if (hasUnsent()) {
+    // The stream's other watchers wait behind an exclusive response, whatever the marks say.
+    if (hasUnsent() || unsyncedSender.isExclusive()) {
       for (StoreWatcher watcher : watchers.values()) {
         long unsent = watcher.firstUnsent();
         first = unsent >= oldest ? Math.min(first, unsent) : first;

@@ -9,10 +9,13 @@ import java.util.Collection;
 final class EventExpiry {
   static final long INTERVAL_NANOS = 100_000_000;
 
+  /// An interval may visit every watcher, so many watchers make it longer.
+  private static final long NANOS_PER_WATCHER = 2_000;
+
   /// A watcher that has not taken an event after one to two such times does not keep up.
   static final long MAX_LAG_NANOS = 3_000_000_000L;
 
-  /// Each cache may keep this much, so that a light load needs no timer.
+  /// Each cache may keep this much while the timer rests.
   static final long RESERVE_BYTES = 256 << 10;
 
   private final SyncedGroup group;
@@ -37,7 +40,7 @@ final class EventExpiry {
 
   /// Whether watch-sync must be woken to start an interval. Any thread.
   boolean needsStart() {
-    return !running && group.recent.bytes() > RESERVE_BYTES;
+    return !running && group.recent.exceeds(RESERVE_BYTES);
   }
 
   /// Ends the interval if it is over, and starts one if there is something to free.
@@ -48,7 +51,7 @@ final class EventExpiry {
       running = false;
     }
     if (needsStart() || (!running && cache.bytes() > RESERVE_BYTES)) {
-      dueNanos = nowNanos + INTERVAL_NANOS;
+      dueNanos = nowNanos + Math.max(INTERVAL_NANOS, group.openWatchers() * NANOS_PER_WATCHER);
       running = true;
     }
   }
@@ -56,7 +59,7 @@ final class EventExpiry {
   private void expireEvents(long nowNanos) {
     // Read before the watchers' positions, which then cover all marks up to it.
     long last = group.last();
-    long oldest = group.oldestRecent();
+    long oldest = group.recent.first();
     if (lagRevision < oldest || nowNanos - lagStartNanos >= MAX_LAG_NANOS) {
       oldest = Math.max(oldest, lagRevision + 1);
       lagRevision = last;

@@ -24,10 +24,10 @@ final class RecentEvents {
   /// Threads that look previous values up add to it too.
   private final AtomicLong bytes = new AtomicLong();
 
-  /// Revisions kept: first ≤ revision < next. Under the group's lock, as is `next`.
-  private long first;
+  /// Revisions kept: first ≤ revision < next. Both are written under the group's lock.
+  private volatile long first;
 
-  private long next;
+  private volatile long next;
 
   RecentEvents(int maxRevisions, LongSupplier maxBytes) {
     this.slots = new AtomicReferenceArray<>(maxRevisions);
@@ -111,9 +111,14 @@ final class RecentEvents {
     }
   }
 
-  /// The oldest revision that is kept. Under the group's lock.
+  /// The oldest revision that is kept.
   long first() {
     return first;
+  }
+
+  /// Whether [#expireBelow] could drop a revision with this reserve.
+  boolean exceeds(long reserveBytes) {
+    return bytes.get() > reserveBytes && next - first > 1;
   }
 
   long bytes() {

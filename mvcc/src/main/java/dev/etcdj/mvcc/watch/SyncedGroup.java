@@ -182,9 +182,8 @@ final class SyncedGroup {
     return all;
   }
 
-  /// See [RecentEvents#first].
-  synchronized long oldestRecent() {
-    return recent.first();
+  synchronized int openWatchers() {
+    return open;
   }
 
   /// See [RecentEvents#expireBelow].

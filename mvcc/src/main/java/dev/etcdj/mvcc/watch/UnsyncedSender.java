@@ -31,7 +31,7 @@ final class UnsyncedSender {
   private @Nullable LargeResponse large;
 
   /// See [#isExclusive].
-  private boolean exclusive;
+  private volatile boolean exclusive;
 
   UnsyncedSender(ClientStream stream, WatchHub hub, StreamInbox inbox, MarkedStream marked) {
     this.stream = stream;

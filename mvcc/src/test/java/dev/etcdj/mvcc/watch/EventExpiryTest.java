@@ -59,6 +59,16 @@ class EventExpiryTest {
   }
 
   @Test
+  void theTimerRestsWhenOnlyOneLargeRevisionIsLeft() {
+    Rig.Client client = watch(Rig.key("k"));
+    writeFifty();
+    rig.write("k=" + "x".repeat(300_000));
+    client.readAll();
+    pass(2 * INTERVAL_NANOS);
+    assertEquals(Long.MAX_VALUE, rig.hub.nanosUntilDue());
+  }
+
+  @Test
   void eventsStayFromTheSlowestWatcherThatKeepsUp() { // WATCH-45
     Rig.Client fast = watch(Rig.key("k"));
     Rig.Client slow = watch(Rig.key("k"));

@@ -1,6 +1,7 @@
 package dev.etcdj.mvcc.watch;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -8,6 +9,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /// Guarantee: a revision of any size reaches its watchers in one response, or in one series of
 /// fragments if they asked for that or it could never fit (WATCH-44, WATCH-92, WATCH-94). Its
@@ -51,6 +54,27 @@ class LargeRevisionTest {
             "events 1 @2 a=V#2 b=V#2 c=V#2 d=V#2 e=V#2",
             "events 1 @3 -a#3<V#2> -b#3<V#2> -c#3<V#2> -d#3<V#2> -e#3<V#2>"),
         read());
+  }
+
+  /// The writes come at each step of the large response in turn.
+  @ParameterizedTest
+  @ValueSource(ints = {2, 3, 4, 5, 6, 7})
+  void eventsStayForAWatcherThatWaitsBehindALargeResponse(int polls) { // WATCH-34
+    putFive();
+    client.stream.create(Rig.key("live").spec());
+    client.stream.create(Rig.range("a", "f").from(2).spec());
+    for (int i = 0; i < polls; i++) {
+      client.stream.poll();
+      rig.hub.doWork();
+    }
+    for (int i = 0; i < 10; i++) {
+      rig.write("live=" + VALUE);
+    }
+    client.stream.poll();
+    rig.hub.doWork();
+    rig.nowNanos += EventExpiry.INTERVAL_NANOS;
+    rig.hub.doWork();
+    assertNotNull(rig.hub.group.recent.get(5));
   }
 
   @Test
