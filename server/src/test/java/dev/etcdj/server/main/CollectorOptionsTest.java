@@ -72,6 +72,7 @@ class CollectorOptionsTest {
     "-XX:VMOptionsFile=FILE, 8GiB, G1NewSizePercent += 30",
     "-XX:GCPauseIntervalMillis=20, 8GiB, GCPauseIntervalMillis += 20",
     "-XX:MinHeapFreeRatio=30, 8GiB, MinHeapFreeRatio += 30",
+    "-XX:MinHeapFreeRatio=40, 8GiB, InitiatingHeapOccupancyPercent += 45",
     "-XX:MaxHeapFreeRatio=20, 8GiB, MaxHeapFreeRatio += 20",
     "-XX:InitiatingHeapOccupancyPercent=45, 8GiB, InitiatingHeapOccupancyPercent += 45",
     "-XX:+UseZGC -XX:+UseFastUnorderedTimeStamps, 8GiB, UseFastUnorderedTimeStamps += true",
