@@ -65,7 +65,7 @@ public final class MemoryBudget {
   /// The reserve for each of two memtables: one fills while the other is written. In a burst their
   /// values survive collections, so the heap grows by several times this size.
   public long memtableBytes() {
-    return Math.min(heapPercent(3), 16L << 20);
+    return Math.min(heapPercent(3), 8L << 20);
   }
 
   /// The reserve for the top lists, the latest slow requests, and the audit log's queue.
