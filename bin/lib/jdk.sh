@@ -68,6 +68,7 @@ use_native_libraries() {
 
 # compile_ciphers_early: adds to `flags` what makes the JDK's TLS fast. Only code from C2 uses the CPU's AES
 # instructions. One call encrypts 16 KB, so these methods go to C2 after a hundredth of the usual calls.
+# A rule for the whole package would also compile the handshake's key derivation, which delays the start.
 compile_ciphers_early() {
   local method
   flags+=(-XX:CompileCommand=quiet)
