@@ -256,6 +256,7 @@ public final class StreamLifecycle<Q extends MessageLite> extends CallLifecycle
       return false;
     }
     open();
+    messages.mayBatch = unread().mayBatch();
     boolean more = transport.sendBatch(first, messages);
     written();
     return more;
@@ -297,6 +298,9 @@ public final class StreamLifecycle<Q extends MessageLite> extends CallLifecycle
     private @Nullable MessageSource source;
     private @Nullable WireMessage putBack;
 
+    /// Whether the pool had room for a batch when this one began.
+    private boolean mayBatch;
+
     private final StreamLifecycle<?> call;
 
     private Messages(StreamLifecycle<?> call) {
@@ -320,7 +324,7 @@ public final class StreamLifecycle<Q extends MessageLite> extends CallLifecycle
 
     @Override
     public boolean mayFollow() {
-      return source != null && source.mayFollow() && call.unread().mayBatch();
+      return mayBatch && source != null && source.mayFollow();
     }
 
     /// Keeps a message that did not fit; the next write begins with it.

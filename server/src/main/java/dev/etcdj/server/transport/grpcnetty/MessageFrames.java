@@ -13,6 +13,7 @@ import io.netty.handler.codec.http2.Http2FrameTypes;
 import io.netty.handler.codec.http2.Http2RemoteFlowController;
 import io.netty.handler.codec.http2.Http2Stream;
 import io.netty.util.concurrent.PromiseNotifier;
+import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.Queue;
 
@@ -136,15 +137,16 @@ final class MessageFrames implements Http2RemoteFlowController.FlowControlled {
   }
 
   /// Frames the short messages at the start of the first write in one buffer. The frame writer
-  /// would take two buffers and three promises for each of them.
+  /// would take two buffers and three promises for each of them. NIO's views spare the checks of
+  /// the reference count, which Netty makes at each access.
   private void writeShortMessages(ChannelHandlerContext ctx, int share, int window) {
     ByteBuf data = writes.element().data;
     int limit = Math.min(window, data.readableBytes());
-    int start = data.readerIndex();
+    ByteBuffer in = data.nioBuffer().slice();
     int bytes = 0;
     int count = 0;
     while (bytes < share && bytes < limit) {
-      long length = PREFIX_BYTES + data.getUnsignedInt(start + bytes + 1);
+      long length = PREFIX_BYTES + Integer.toUnsignedLong(in.getInt(bytes + 1));
       if (length > FRAME_BYTES || bytes + length > limit) {
         break;
       }
@@ -154,13 +156,18 @@ final class MessageFrames implements Http2RemoteFlowController.FlowControlled {
     if (count < 2) {
       return;
     }
-    ByteBuf frames = ctx.alloc().directBuffer(bytes + count * Http2CodecUtil.FRAME_HEADER_LENGTH);
-    for (int i = 0; i < count; i++) {
-      int length = (int) position.messageBytes(data);
+    int framedBytes = bytes + count * Http2CodecUtil.FRAME_HEADER_LENGTH;
+    ByteBuf frames = ctx.alloc().directBuffer(framedBytes).writerIndex(framedBytes);
+    ByteBuffer out = frames.nioBuffer();
+    int streamId = stream.id();
+    for (int at = 0; at < bytes; ) {
+      int length = PREFIX_BYTES + in.getInt(at + 1);
       // Length, type, flags and stream (RFC 9113, 4.1).
-      frames.writeInt(length << 8 | Http2FrameTypes.DATA).writeByte(0).writeInt(stream.id());
-      frames.writeBytes(data, length);
+      out.putInt(length << 8 | Http2FrameTypes.DATA).put((byte) 0).putInt(streamId);
+      out.put(out.position(), in, at, length).position(out.position() + length);
+      at += length;
     }
+    data.skipBytes(bytes);
     ChannelPromise written = newPromise(ctx);
     consumed(bytes, written);
     var _ = ctx.write(frames, written);
