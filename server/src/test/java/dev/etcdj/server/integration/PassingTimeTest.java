@@ -87,9 +87,9 @@ class PassingTimeTest {
       var leases = LeaseGrpc.newBlockingStub(follower);
       long id = leases.leaseGrant(LeaseGrantRequest.newBuilder().setTTL(240).build()).getID();
       long granted = appliedIndex(follower);
-      // The first checkpoint is due after 88 s, when 152 s are left.
+      // The first checkpoint is due after 128 s, when 112 s are left.
       // In steps that no follower takes for the silence of its leader.
-      for (int step = 0; step < 500; step++) {
+      for (int step = 0; step < 700; step++) {
         clock.advance(Duration.ofMillis(200));
         Thread.sleep(1);
       }
@@ -99,7 +99,7 @@ class PassingTimeTest {
       var survivor = LeaseGrpc.newBlockingStub(connect(cluster.member(cluster.leader())));
       long left =
           survivor.leaseTimeToLive(LeaseTimeToLiveRequest.newBuilder().setID(id).build()).getTTL();
-      assertTrue(left > 60 && left <= 153, left + " s");
+      assertTrue(left > 20 && left <= 113, left + " s");
     }
   }
 
