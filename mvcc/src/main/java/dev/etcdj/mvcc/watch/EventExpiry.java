@@ -51,7 +51,7 @@ final class EventExpiry {
       running = false;
     }
     if (needsStart() || (!running && cache.bytes() > RESERVE_BYTES)) {
-      dueNanos = nowNanos + Math.max(INTERVAL_NANOS, group.openWatchers() * NANOS_PER_WATCHER);
+      dueNanos = nowNanos + Math.max(INTERVAL_NANOS, group.open() * NANOS_PER_WATCHER);
       running = true;
     }
   }

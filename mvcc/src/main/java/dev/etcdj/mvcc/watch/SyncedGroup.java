@@ -25,6 +25,10 @@ final class SyncedGroup {
   /// that costs nothing until its stream asks again.
   private static final int MAX_PENDING = 128;
 
+  /// Revisions that still enter the ring after the last watcher has gone. A watcher that comes back
+  /// then gets them in one response, as on etcd. One that comes later reads history.
+  static final int MAX_UNWATCHED = 4096;
+
   /// Entries taken out under the lock at one go when a stream closes, so that no commit waits long.
   private static final int CLOSE_SLICE = 128;
 
@@ -40,6 +44,10 @@ final class SyncedGroup {
   /// Watchers of all streams, synced or not.
   @GuardedBy("this")
   private int open;
+
+  /// Revisions in a row that nobody watched.
+  @GuardedBy("this")
+  private long unwatched;
 
   /// Streams that wait for the commit in progress. See [#signalAt].
   private final Set<StreamInbox> awaitingCommit = ConcurrentHashMap.newKeySet();
@@ -99,7 +107,8 @@ final class SyncedGroup {
   /// @return the streams to wake, outside the lock
   private synchronized List<MarkedStream> mark(long revision, List<StoreEvent> events) {
     Check.that(revision > last, "watchers are given revision %d after %d", revision, last);
-    if (open == 0) {
+    unwatched = open > 0 ? 0 : unwatched + 1;
+    if (unwatched > MAX_UNWATCHED) {
       recent.clear();
       last = revision;
       return List.of();
@@ -180,10 +189,6 @@ final class SyncedGroup {
     }
     last = revision;
     return all;
-  }
-
-  synchronized int openWatchers() {
-    return open;
   }
 
   /// See [RecentEvents#expireBelow].

@@ -95,8 +95,18 @@ class EventExpiryTest {
   }
 
   @Test
+  void aShortCatchUpIsOneResponseAlsoAfterAnother() { // WATCH-46
+    long first = rig.store.revision() + 1;
+    rig.write("k=1");
+    assertEquals(1, watch(Rig.key("k").from(first)).readAll().size());
+    rig.write("k=2");
+    assertEquals(1, watch(Rig.key("k").from(first)).readAll().size());
+  }
+
+  @Test
   void aLateWatcherReadsHistoryWhichGoesInTurn() {
     long first = writeFifty();
+    pass(INTERVAL_NANOS);
     assertEquals(50, events(watch(Rig.key("k").from(first)).readAll()));
     pass(HistoryCache.UNUSED_NANOS - INTERVAL_NANOS);
     assertTrue(rig.hub.cache.bytes() > RESERVE_BYTES);

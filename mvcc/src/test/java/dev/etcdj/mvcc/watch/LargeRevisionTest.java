@@ -209,8 +209,6 @@ class LargeRevisionTest {
   void aStreamWithoutMemoryLosesNothingAndTellsNoProgress() {
     boolean[] room = {false};
     WatchStream stream = rig.hub.openStream(() -> {}, _ -> room[0]);
-    // Without any watcher, the revision would not be among the recent events.
-    rig.client().stream.create(Rig.key("other").spec());
     rig.write("a=1");
     stream.create(Rig.key("a").spec());
     assertEquals("created 0 @2", Rig.text(stream.poll()));

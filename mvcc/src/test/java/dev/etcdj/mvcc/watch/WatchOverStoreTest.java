@@ -333,7 +333,7 @@ class WatchOverStoreTest {
     assertTrue(hub.group.recent.bytes() > 0);
     stream.cancel(0);
     assertEquals(List.of("cancelled 0 @2"), read());
-    long missed = 10;
+    long missed = SyncedGroup.MAX_UNWATCHED + 10;
     for (long i = 1; i <= missed; i++) {
       put("k", "" + i);
     }
