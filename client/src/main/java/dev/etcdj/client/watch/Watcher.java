@@ -66,8 +66,9 @@ public final class Watcher implements AutoCloseable {
   private final Queue<CompletableFuture<WatchResponse>> waiting = new ArrayDeque<>();
   private long nextRevision;
 
-  /// The revision behind the latest progress notification that the reader did not get.
-  private long resumeRevision;
+  /// The revision behind the latest progress notification that the reader did not get. It
+  /// begins below any start revision, so that a negative one reaches the server.
+  private long resumeRevision = Long.MIN_VALUE;
 
   /// The header with the highest revision so far. It names the history that the reader knows.
   private ResponseHeader newest;

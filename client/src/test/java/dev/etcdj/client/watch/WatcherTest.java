@@ -243,6 +243,16 @@ class WatcherTest {
     }
   }
 
+  @Test
+  void aNegativeStartRevisionReachesTheServer() throws Exception {
+    Scripted server = new Scripted();
+    try (FaultyServer running = FaultyServer.start(0, server);
+        Client client = Client.open(ClientConfig.to(running.endpoint()));
+        Watcher _ = client.watch().start(WatchRequest.of(RANGE).from(-1))) {
+      assertEquals(-1, server.creates.take().getStartRevision());
+    }
+  }
+
   /// The first stream reaches revision 9 of cluster 1. The second begins with `resumed`.
   private static WatchResponse afterResuming(ResponseHeader.Builder resumed, long clusterRevision)
       throws Exception {
