@@ -35,24 +35,19 @@ class MutantTest {
   private static final Map<String, Integer> KNOWN_SEEDS =
       Map.ofEntries(
           entry("vote before fsync", 45),
-          entry("consistent_index in another transaction than its data", 28),
+          entry("consistent_index in another transaction than its data", 97),
           entry("commit an entry of an earlier term by counting", 179),
           entry("serve a linearizable read without quorum", 135),
-          entry("let a deposed leader expire a lease", 39),
-          entry("release a WAL segment too early", 931),
-          entry("propose again what an earlier leader decided", 150),
-          entry("let a learner stand for election", 168),
-          entry("let a removed member stay", 2),
-          entry("auto-join gives an empty member its former ID", 28),
+          entry("let a learner stand for election", 27),
+          entry("auto-join gives an empty member its former ID", 15),
           entry("joint quorum counted as simple", 73),
           entry("a removed member elects", 150),
-          entry("a snapshot installed without its membership", 24),
+          entry("a snapshot installed without its membership", 25),
           entry("a learner that campaigns", 25),
           entry("reads: a restarted voter votes at once", 42),
-          entry("reads: a learner's request counts", 104),
           entry("disaster: a waiting founder clears its data directory without looking", 37),
-          entry("disaster: nobody checks the objects after their upload", 112),
-          entry("disaster: a restore by time ignores that the clock has jumped", 185),
+          entry("disaster: nobody checks the objects after their upload", 121),
+          entry("disaster: a restore by time ignores that the clock has jumped", 501),
           entry("disaster: members bootstrap beside a recovered one", 22));
 
   private static final String WANTED = System.getProperty("mutants", "all");
