@@ -6,6 +6,7 @@ import dev.etcdj.raft.log.ConfState;
 import dev.etcdj.raft.log.Entry;
 import dev.etcdj.raft.log.EntryType;
 import dev.etcdj.raft.log.HardState;
+import dev.etcdj.raft.log.LogReader;
 import dev.etcdj.raft.log.MemoryLog;
 import dev.etcdj.raft.log.Snapshot;
 import dev.etcdj.wal.Wal;
@@ -73,10 +74,11 @@ public record MemberLog(
   ///
   /// @param dir where the log lies, for messages
   /// @param consistentIndex last index whose effects the store holds
+  /// @param storedTerm the term of that entry
   /// @param confState the configuration that the store's member records describe (RAFT-126)
   /// @throws StartException when log and store do not belong together
   static MemberLog recovered(
-      Path dir, WalRecovery recovery, long consistentIndex, ConfState confState)
+      Path dir, WalRecovery recovery, long consistentIndex, long storedTerm, ConfState confState)
       throws StartException {
     WalSnapshot mark = recovery.snapshot();
     if (consistentIndex < mark.index()) {
@@ -94,6 +96,15 @@ public record MemberLog(
           "the WAL in %s ends at index %d, the store holds the effects of index %d: entries were lost%s; %s"
               .formatted(dir, memory.lastIndex(), consistentIndex, LIVE_COPY, REPAIR_MEMBER));
     }
+    HardState hard = recovery.hardState();
+    // A disk that lost writes can bring back overwritten entries, which followers would be sent.
+    if (consistentIndex > Math.max(hard.commit(), mark.index())
+        && memory.term(consistentIndex) instanceof LogReader.Term(long term)
+        && term != storedTerm) {
+      throw new StartException(
+          "the WAL in %s has term %d at index %d, the store holds the effects of term %d: entries were lost%s; %s"
+              .formatted(dir, term, consistentIndex, storedTerm, LIVE_COPY, REPAIR_MEMBER));
+    }
     if (consistentIndex > 0) {
       memory.setConfState(confState);
     }
@@ -102,7 +113,6 @@ public record MemberLog(
         recovery.entries().stream()
             .filter(entry -> entry.type() != EntryType.NORMAL && entry.index() <= consistentIndex)
             .toList();
-    HardState hard = recovery.hardState();
     memory.setHardState(
         new HardState(hard.term(), hard.vote(), Math.max(hard.commit(), consistentIndex)));
     boolean promised = !hard.isEmpty() || consistentIndex > 0;

@@ -306,6 +306,7 @@ public record MemberStorage(
             dir.wal(),
             log,
             Meta.consistentIndex(view),
+            Meta.term(view),
             ClusterMembership.confState(ClusterMembership.members(view)));
       }
     } catch (StartException | RuntimeException e) {
