@@ -39,7 +39,7 @@ func apiServer(config Config, c credentials) *process {
 		"--bind-address=127.0.0.1", "--advertise-address=127.0.0.1", "--secure-port="+apiPort,
 		"--endpoint-reconciler-type=none", "--service-cluster-ip-range=10.96.0.0/24",
 		"--tls-cert-file="+c.certFile, "--tls-private-key-file="+c.keyFile, "--token-auth-file="+c.tokenFile,
-		"--service-account-issuer="+apiURL, "--service-account-key-file="+c.keyFile,
+		"--service-account-issuer="+apiURL, "--service-account-key-file="+c.certFile,
 		"--service-account-signing-key-file="+c.keyFile,
 		"--runtime-config="+strings.Join(unusedAPIs, "=false,")+"=false",
 		"--disable-admission-plugins="+strings.Join(unusedAdmission, ","),
