@@ -29,11 +29,11 @@ public final class BoundSocket implements AutoCloseable {
   ///
   /// @throws IOException when the address cannot be listened on, naming it
   public static BoundSocket bind(EventLoops loops, ListenPoint point) throws IOException {
+    if (point.address() instanceof LocalAddress) {
+      return new BoundSocket(point, new LocalListener());
+    }
     ServerChannel channel =
         new ReflectiveChannelFactory<>(loops.listenerType(point.address())).newChannel();
-    if (point.address() instanceof LocalAddress) {
-      return new BoundSocket(point, channel);
-    }
     channel.config().setAutoRead(false).setOption(ChannelOption.SO_BACKLOG, BACKLOG);
     if (point.address() instanceof InetSocketAddress) {
       channel.config().setOption(ChannelOption.SO_REUSEADDR, true);

@@ -13,7 +13,6 @@ import io.netty.channel.epoll.EpollServerSocketChannel;
 import io.netty.channel.epoll.EpollSocketChannel;
 import io.netty.channel.local.LocalAddress;
 import io.netty.channel.local.LocalChannel;
-import io.netty.channel.local.LocalServerChannel;
 import io.netty.channel.nio.NioEventLoopGroup;
 import io.netty.channel.socket.nio.NioChannelOption;
 import io.netty.channel.socket.nio.NioDomainSocketChannel;
@@ -139,11 +138,8 @@ public final class EventLoops implements AutoCloseable {
     return epoll ? EpollSocketChannel.class : NioSocketChannel.class;
   }
 
-  /// Type of a listener at `address` on these loops.
+  /// Type of a listening socket at `address` on these loops.
   public Class<? extends ServerChannel> listenerType(SocketAddress address) {
-    if (address instanceof LocalAddress) {
-      return LocalServerChannel.class;
-    }
     if (address instanceof UnixDomainSocketAddress) {
       return epoll ? EpollServerDomainSocketChannel.class : NioServerDomainSocketChannel.class;
     }
