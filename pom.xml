@@ -75,8 +75,8 @@
     <junit.version>6.1.3</junit.version>
     <testcontainers.version>2.0.5</testcontainers.version>
     <archunit.version>1.5.1</archunit.version>
-    <errorprone.version>2.52.0</errorprone.version>
-    <nullaway.version>0.14.3</nullaway.version>
+    <errorprone.version>2.54.0</errorprone.version>
+    <nullaway.version>0.14.4</nullaway.version>
     <errorprone.checks>-XepExcludedPaths:.*/(target|src/test)/.* -XepDisableAllWarnings -Xep:DefaultCharset:ERROR -Xep:MissingOverride:ERROR -Xep:UnusedVariable:ERROR -Xep:UnusedMethod:ERROR -Xep:ReferenceEquality:ERROR -Xep:NarrowingCompoundAssignment:ERROR -Xep:CatchAndPrintStackTrace:ERROR -Xep:StringCaseLocaleUsage:ERROR -Xep:GuardedBy:ERROR</errorprone.checks>
     <nullaway.checks>-Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true</nullaway.checks>
     <google-java-format.version>1.35.0</google-java-format.version>
