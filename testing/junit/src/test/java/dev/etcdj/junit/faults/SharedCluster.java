@@ -3,6 +3,7 @@ package dev.etcdj.junit.faults;
 import dev.etcdj.client.Client;
 import dev.etcdj.client.ClientConfig;
 import dev.etcdj.server.embed.EtcdServer;
+import dev.etcdj.testkit.FaultyLink;
 import dev.etcdj.testkit.FreePorts;
 import java.io.IOException;
 import java.net.URI;
@@ -92,7 +93,7 @@ public final class SharedCluster implements AutoCloseable {
             .findAny()
             .orElseThrow();
     String id = Long.toHexString(members.get(follower).memberId());
-    peerLinks.forEach(link -> link.refuse(headers -> headers.contains(id)));
+    peerLinks.forEach(link -> link.refuse(direction -> direction.firstBytes().contains(id)));
     peerLinks.get(follower).refuse(_ -> true);
   }
 
@@ -112,8 +113,6 @@ public final class SharedCluster implements AutoCloseable {
     try (ExecutorService threads = Executors.newCachedThreadPool()) {
       members.forEach(member -> threads.execute(member::close));
     }
-    for (FaultyLink link : peerLinks) {
-      link.close();
-    }
+    peerLinks.forEach(FaultyLink::close);
   }
 }

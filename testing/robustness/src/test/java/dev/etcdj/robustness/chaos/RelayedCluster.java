@@ -2,36 +2,53 @@ package dev.etcdj.robustness.chaos;
 
 import dev.etcdj.robustness.MemberProcess;
 import dev.etcdj.robustness.ProcessCluster;
+import dev.etcdj.testkit.FaultyLink;
 import java.io.IOException;
+import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
 
 /// Three members with relays between them, and between them and their clients. What a test asks of
 /// [#members] goes past the relays.
 final class RelayedCluster implements AutoCloseable {
   private static final int SIZE = 3;
+  private static final int NONE = -1;
 
-  private final List<Relay> peers = new ArrayList<>();
-  private final List<Relay> clients = new ArrayList<>();
+  private final List<FaultyLink> peers = new ArrayList<>();
+  private final List<FaultyLink> clients = new ArrayList<>();
   private final ProcessCluster members;
+
+  /// The member that dialed each connection. It is looked up at once, while its socket exists.
+  private final Map<Socket, Integer> dialers = new ConcurrentHashMap<>();
+
+  /// The threads of the links read it.
+  private volatile int isolated = NONE;
 
   /// @param program what runs a member, given its flags
   RelayedCluster(Path folder, List<String> program) throws Exception {
-    members =
-        new ProcessCluster(
-            folder,
-            SIZE,
-            program,
-            port -> {
-              peers.add(new Relay(port, this::memberAt));
-              return peers.getLast().port();
-            });
+    members = new ProcessCluster(folder, SIZE, program, this::newPeerLink);
     for (int i = 0; i < SIZE; i++) {
-      clients.add(new Relay(members.clientPort(i), port -> 0));
+      clients.add(new FaultyLink(members.clientPort(i)));
     }
+  }
+
+  private int newPeerLink(int port) {
+    int member = peers.size();
+    FaultyLink link = new FaultyLink(port);
+    link.cut(
+        direction -> {
+          int dialer =
+              dialers.computeIfAbsent(direction.client(), from -> memberAt(from.getPort()));
+          int victim = isolated;
+          return victim != NONE && (victim == member || victim == dialer);
+        });
+    peers.add(link);
+    return link.port();
   }
 
   ProcessCluster members() {
@@ -45,15 +62,12 @@ final class RelayedCluster implements AutoCloseable {
 
   /// Cuts `member` off from the others; its clients still reach it.
   void isolate(int member) {
-    for (int i = 0; i < SIZE; i++) {
-      boolean to = i == member;
-      peers.get(i).cut(from -> to || from == member);
-    }
+    isolated = member;
   }
 
   /// Cuts `member` off from its clients; the others still reach it.
   void cutClients(int member) {
-    clients.get(member).cut(from -> true);
+    clients.get(member).cut(_ -> true);
   }
 
   /// Whether clients of `member` wait for it because they are cut off.
@@ -63,11 +77,12 @@ final class RelayedCluster implements AutoCloseable {
 
   /// Ends all cuts.
   void heal() {
-    Stream.concat(peers.stream(), clients.stream()).forEach(relay -> relay.cut(from -> false));
+    isolated = NONE;
+    clients.forEach(FaultyLink::heal);
   }
 
-  /// The member whose process has a connection from `port`; -1: none. Nothing that is sent would
-  /// tell: some of what members ask each other does not name who asks.
+  /// The member whose process has a connection from `port`, or [#NONE]. Nothing that is sent
+  /// would tell: some of what members ask each other does not name who asks.
   private int memberAt(int port) {
     try {
       String socket = "socket:[" + inode(port) + "]";
@@ -80,7 +95,7 @@ final class RelayedCluster implements AutoCloseable {
     } catch (IOException ended) {
       // The process is gone, and its connection with it.
     }
-    return -1;
+    return NONE;
   }
 
   private static boolean holds(long pid, String socket) throws IOException {
@@ -114,11 +129,7 @@ final class RelayedCluster implements AutoCloseable {
   @Override
   public void close() throws Exception {
     members.close();
-    for (Relay relay : peers) {
-      relay.close();
-    }
-    for (Relay relay : clients) {
-      relay.close();
-    }
+    peers.forEach(FaultyLink::close);
+    clients.forEach(FaultyLink::close);
   }
 }

@@ -3,7 +3,7 @@
 ///
 /// Read in this order: [ClientChaosTest]; [ClientProgram] and the programs [UniqueWriter],
 /// [PrefixWatcher], [Contender] and [LeaseKeeper]; [StoreHistory]; then what breaks things:
-/// [Relay], [RelayedCluster], [Faults].
+/// [RelayedCluster], [Faults].
 @NullMarked
 package dev.etcdj.robustness.chaos;
 

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Timeout;
 /// Guarantee: the peer network and its twin keep the contract that [Requests] checks, and whatever
 /// the real network does to a request, the twin does too.
 ///
-/// Method: the same seeded requests go through real transports behind [BreakingRelay]s, and through
+/// Method: the same seeded requests go through real transports behind `FaultyLink`s, and through
 /// a [Link]. `-DpeerSeeds` sets the number of real runs, and `-Dseed` the first. A seed fixes the
 /// requests and the faults of each connection, but not the timing of real threads.
 class PeerNetworkContractTest {

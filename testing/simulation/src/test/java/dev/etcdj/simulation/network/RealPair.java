@@ -23,6 +23,7 @@ import dev.etcdj.server.transport.http.EventLoops;
 import dev.etcdj.server.transport.http.ListenPoint;
 import dev.etcdj.server.transport.http.Versions;
 import dev.etcdj.server.transport.tls.Tls;
+import dev.etcdj.testkit.FaultyLink;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -37,7 +38,7 @@ import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 
-/// Two real peer transports. Each has two URLs, and each URL is a [BreakingRelay].
+/// Two real peer transports. Each has two URLs, and each URL is a [FaultyLink] that breaks.
 final class RealPair implements PeerPair {
   static final Snapshot SNAPSHOT =
       new Snapshot(7, 1, ConfState.ofVoters(List.of(SENDER, RECEIVER)), Bytes.EMPTY);
@@ -48,7 +49,7 @@ final class RealPair implements PeerPair {
       "0123456789".repeat(2_000).getBytes(StandardCharsets.US_ASCII);
 
   private final EventLoops loops = new EventLoops("contract", 2);
-  private final List<BreakingRelay> relays = new ArrayList<>();
+  private final List<FaultyLink> relays = new ArrayList<>();
   private final Receiver observer;
   private final Side sender;
   private final Side receiver;
@@ -96,7 +97,7 @@ final class RealPair implements PeerPair {
 
   @Override
   public void heal() {
-    relays.forEach(BreakingRelay::heal);
+    relays.forEach(FaultyLink::heal);
   }
 
   @Override
@@ -106,7 +107,7 @@ final class RealPair implements PeerPair {
 
   @Override
   public void close() {
-    relays.forEach(BreakingRelay::close);
+    relays.forEach(FaultyLink::close);
     for (Side side : List.of(sender, receiver)) {
       side.transport.close();
       side.server.close();
@@ -139,7 +140,8 @@ final class RealPair implements PeerPair {
       var points = ListenPoint.of(List.of(URI.create("http://127.0.0.1:0")));
       int port = ((InetSocketAddress) server.listen(points, tls).getFirst()).getPort();
       while (urls.size() < 2) {
-        relays.add(new BreakingRelay(seeds.nextLong(), port));
+        relays.add(new FaultyLink(port));
+        relays.getLast().breakAtRandom(seeds.nextLong());
         urls.add(relays.getLast().url());
       }
     }

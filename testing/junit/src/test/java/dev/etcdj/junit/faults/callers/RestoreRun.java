@@ -17,7 +17,7 @@ import dev.etcdj.client.watch.PrefixCache;
 import dev.etcdj.client.watch.WatchRequest;
 import dev.etcdj.client.watch.WatchResponse;
 import dev.etcdj.client.watch.Watcher;
-import dev.etcdj.junit.faults.FaultyLink;
+import dev.etcdj.testkit.FaultyLink;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
