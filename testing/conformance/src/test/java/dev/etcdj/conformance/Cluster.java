@@ -7,6 +7,7 @@ import com.google.protobuf.Message;
 import dev.etcdj.proto.etcdserverpb.DeleteRangeRequest;
 import dev.etcdj.proto.etcdserverpb.MemberAddRequest;
 import dev.etcdj.proto.etcdserverpb.StatusResponse;
+import dev.etcdj.testkit.MemberSpec;
 import io.grpc.CallOptions;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.ClientCalls;
@@ -41,16 +42,17 @@ final class Cluster implements AutoCloseable {
 
   /// Starts one more member; the first one begins the cluster.
   void join(Kind kind) throws Exception {
-    Seat seat = Seat.beside(members.stream().map(Target::seat).toList());
+    MemberSpec spec = Target.newSpec(listener, members.stream().map(Target::spec).toList());
+    spec.set(furtherFlags);
     if (!members.isEmpty()) {
-      MemberAddRequest request = MemberAddRequest.newBuilder().addPeerURLs(seat.peerUrl()).build();
+      MemberAddRequest request = MemberAddRequest.newBuilder().addPeerURLs(spec.peerUrl()).build();
       // Refused while a member was not in touch for five seconds.
       untilTaken(() -> ask(members.getFirst(), Verb.MEMBER_ADD, request));
     }
     members.add(
         switch (kind) {
-          case ETCD -> EtcdProcess.start(etcd, listener, seat, furtherFlags);
-          case OURS -> OwnServer.start(listener, seat, furtherFlags);
+          case ETCD -> EtcdProcess.start(etcd, listener, spec);
+          case OURS -> OwnServer.start(listener, spec);
         });
     try {
       long began = System.nanoTime();

@@ -1,11 +1,12 @@
 package dev.etcdj.conformance;
 
+import dev.etcdj.testkit.MemberProcess;
+import dev.etcdj.testkit.MemberSpec;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -21,41 +22,33 @@ final class EtcdProcess extends Target {
 
   static {
     // They end with a test run that is killed.
-    Runtime.getRuntime()
-        .addShutdownHook(new Thread(() -> RUNNING.forEach(s -> s.process.destroyForcibly())));
+    Runtime.getRuntime().addShutdownHook(new Thread(() -> RUNNING.forEach(s -> s.process.close())));
   }
 
-  private final Process process;
+  private final MemberProcess process;
 
-  private EtcdProcess(Process process, Path folder, Seat seat, Listener listener) {
-    super("etcd", folder, seat, listener);
+  private EtcdProcess(MemberProcess process, Listener listener) {
+    super("etcd", process.spec(), listener);
     this.process = process;
   }
 
   static EtcdProcess start(Path binary, Listener listener)
       throws IOException, GeneralSecurityException {
-    return start(binary, listener, Seat.alone());
+    return start(binary, listener, newSpec(listener, List.of()));
   }
 
-  static EtcdProcess start(Path binary, Listener listener, Seat seat, String... furtherFlags)
-      throws IOException, GeneralSecurityException {
-    Path folder = newFolder("etcd");
-    List<String> command = new ArrayList<>();
-    command.add(binary.toString());
-    command.addAll(flags(folder, seat, listener));
-    command.addAll(List.of(furtherFlags));
-    ProcessBuilder builder =
-        new ProcessBuilder(command)
-            .redirectErrorStream(true)
-            .redirectOutput(folder.resolve("log").toFile());
+  static EtcdProcess start(Path binary, Listener listener, MemberSpec spec) throws IOException {
+    MemberProcess process = new MemberProcess(spec, List.of(binary.toString()));
     // It is asked one thing at a time, so more threads would only look for work; and its heap is
     // so small that it would be collected all the time.
-    builder.environment().putIfAbsent("GOMAXPROCS", "1");
-    builder.environment().putIfAbsent("GOGC", "1600");
-    Process process = builder.start();
-    EtcdProcess server = new EtcdProcess(process, folder, seat, listener);
+    process.under("env", variable("GOMAXPROCS", "1"), variable("GOGC", "1600")).start();
+    EtcdProcess server = new EtcdProcess(process, listener);
     RUNNING.add(server);
     return server;
+  }
+
+  private static String variable(String name, String fallback) {
+    return name + "=" + System.getenv().getOrDefault(name, fallback);
   }
 
   /// The binary: the one named by the system property `oracle.etcd`, else what
@@ -80,15 +73,23 @@ final class EtcdProcess extends Target {
   }
 
   private long ownCpuNanos() {
-    return process.info().totalCpuDuration().map(Duration::toNanos).orElse(0L);
+    return ProcessHandle.of(process.pid())
+        .flatMap(handle -> handle.info().totalCpuDuration())
+        .map(Duration::toNanos)
+        .orElse(0L);
   }
 
   @Override
-  void stop() throws InterruptedException {
+  String lastWords() throws IOException {
+    String all = process.logText();
+    return all.substring(Math.max(0, all.length() - 8_000));
+  }
+
+  @Override
+  void stop() {
     if (RUNNING.remove(this)) {
       CPU_NANOS_OF_ENDED.add(ownCpuNanos());
     }
-    process.destroyForcibly();
-    process.waitFor();
+    process.close();
   }
 }

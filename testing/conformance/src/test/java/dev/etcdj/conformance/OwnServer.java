@@ -2,8 +2,7 @@ package dev.etcdj.conformance;
 
 import dev.etcdj.server.config.flags.ConfigLoader;
 import dev.etcdj.server.embed.EtcdServer;
-import java.nio.file.Path;
-import java.util.ArrayList;
+import dev.etcdj.testkit.MemberSpec;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -13,28 +12,25 @@ import org.jspecify.annotations.Nullable;
 final class OwnServer extends Target {
   private final EtcdServer server;
 
-  private OwnServer(EtcdServer server, Path folder, Seat seat, Listener listener) {
-    super("etcd-j", folder, seat, listener);
+  private OwnServer(EtcdServer server, MemberSpec spec, Listener listener) {
+    super("etcd-j", spec, listener);
     this.server = server;
   }
 
   static OwnServer start(Listener listener) throws Exception {
-    return start(listener, Seat.alone());
+    return start(listener, newSpec(listener, List.of()));
   }
 
-  static OwnServer start(Listener listener, Seat seat, String... furtherFlags) throws Exception {
-    Path folder = newFolder("etcdj");
-    List<String> flags = new ArrayList<>(flags(folder, seat, listener));
+  static OwnServer start(Listener listener, MemberSpec spec) throws Exception {
     // Scripts compare every progress notification with etcd's (docs/divergence.md, WATCH-74).
-    flags.add(
+    spec.set(
         "--feature-gates=WatchProgressAfterReads=false,GRPCFastPath="
             + System.getProperty("fastPath", "true"));
-    flags.addAll(List.of(furtherFlags));
-    if (!(new ConfigLoader(Map.of(), "").load(flags.toArray(String[]::new))
+    if (!(new ConfigLoader(Map.of(), "").load(spec.flags().toArray(String[]::new))
         instanceof ConfigLoader.Request.Run run)) {
       throw new IllegalStateException("these flags do not run a member");
     }
-    return new OwnServer(EtcdServer.start(run.config()), folder, seat, listener);
+    return new OwnServer(EtcdServer.start(run.config()), spec, listener);
   }
 
   @Override

@@ -1,6 +1,7 @@
 package dev.etcdj.conformance;
 
 import dev.etcdj.server.transport.http.EventLoops;
+import dev.etcdj.testkit.MemberSpec;
 import io.grpc.ManagedChannel;
 import io.grpc.netty.NettyChannelBuilder;
 import io.netty.bootstrap.Bootstrap;
@@ -10,8 +11,6 @@ import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
-import java.util.ArrayList;
-import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -34,8 +33,7 @@ abstract class Target implements AutoCloseable {
   private static final String STRANGER = "stranger";
 
   private final String name;
-  private final Path folder;
-  private final Seat seat;
+  private final MemberSpec spec;
   private final Listener listener;
 
   /// By the common name in the client's certificate.
@@ -44,10 +42,9 @@ abstract class Target implements AutoCloseable {
   /// Opened on the loop, and closed by the test's thread.
   private volatile @Nullable ArrivalConnection arrivals;
 
-  Target(String name, Path folder, Seat seat, Listener listener) {
+  Target(String name, MemberSpec spec, Listener listener) {
     this.name = name;
-    this.folder = folder;
-    this.seat = seat;
+    this.spec = spec;
     this.listener = listener;
   }
 
@@ -71,13 +68,13 @@ abstract class Target implements AutoCloseable {
     return name;
   }
 
-  Seat seat() {
-    return seat;
+  MemberSpec spec() {
+    return spec;
   }
 
   /// For HTTP, which programs do not speak.
   int clientPort() {
-    return seat.clientPort();
+    return spec.clientPort();
   }
 
   /// Its answers arrive on [#loop()].
@@ -110,38 +107,31 @@ abstract class Target implements AutoCloseable {
     return LOOPS.group().next();
   }
 
-  static Path newFolder(String name) throws IOException {
-    return Files.isWritable(RAM)
-        ? Files.createTempDirectory(RAM, "conformance-" + name)
-        : Files.createTempDirectory("conformance-" + name);
-  }
-
-  /// The command line that both servers understand.
+  /// The flags that both servers understand, with a new folder for the data and certificates.
   ///
-  /// @param folder of the server, which is empty
-  static List<String> flags(Path folder, Seat seat, Listener listener)
+  /// @param others members of the cluster that it joins; none when it begins one
+  static MemberSpec newSpec(Listener listener, List<MemberSpec> others)
       throws IOException, GeneralSecurityException {
+    Path folder =
+        Files.isWritable(RAM)
+            ? Files.createTempDirectory(RAM, "conformance-")
+            : Files.createTempDirectory("conformance-");
     Certificates.write(folder);
-    String client = listener.scheme() + "://127.0.0.1:" + seat.clientPort();
-    List<String> flags = new ArrayList<>(listener.flags(folder));
-    flags.addAll(seat.flags());
-    Collections.addAll(
-        flags,
-        "--data-dir=" + folder.resolve("data"),
-        "--listen-client-urls=" + client,
-        "--advertise-client-urls=" + client,
-        "--bcrypt-cost=4",
-        "--log-level=error");
-    return flags;
+    MemberSpec spec =
+        new MemberSpec(others.isEmpty() ? "m" : "m" + others.size(), folder.resolve("data"))
+            .clientScheme(listener.scheme())
+            .set("--bcrypt-cost=4", "--log-level=error");
+    listener.flags(folder).forEach(spec::set);
+    return others.isEmpty()
+        ? spec
+        : spec.joinCluster(Stream.concat(others.stream(), Stream.of(spec)).toList());
   }
 
   abstract void stop() throws Exception;
 
   /// The end of its log, where that is a file which goes with the server.
   String lastWords() throws IOException {
-    Path log = folder.resolve("log");
-    String all = Files.exists(log) ? Files.readString(log) : "";
-    return all.substring(Math.max(0, all.length() - 8_000));
+    return "";
   }
 
   @Override
@@ -156,7 +146,7 @@ abstract class Target implements AutoCloseable {
       }
     }
     stop();
-    try (Stream<Path> files = Files.walk(folder)) {
+    try (Stream<Path> files = Files.walk(spec.dataDir().getParent())) {
       for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
         Files.deleteIfExists(file);
       }

@@ -14,6 +14,7 @@ import dev.etcdj.mvcc.schema.RevisionKey;
 import dev.etcdj.proto.etcdserverpb.KVGrpc;
 import dev.etcdj.proto.etcdserverpb.PutRequest;
 import dev.etcdj.proto.mvccpb.KeyValue;
+import dev.etcdj.testkit.MemberProcess;
 import io.grpc.StatusRuntimeException;
 import java.nio.file.Path;
 import java.time.Duration;

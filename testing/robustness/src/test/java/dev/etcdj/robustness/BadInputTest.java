@@ -10,7 +10,8 @@ import dev.etcdj.proto.etcdserverpb.CompactionRequest;
 import dev.etcdj.proto.etcdserverpb.KVGrpc;
 import dev.etcdj.proto.etcdserverpb.PutRequest;
 import dev.etcdj.proto.etcdserverpb.RangeRequest;
-import dev.etcdj.testkit.FreePorts;
+import dev.etcdj.testkit.MemberProcess;
+import dev.etcdj.testkit.MemberSpec;
 import dev.etcdj.testkit.SmallDisk;
 import io.grpc.ManagedChannel;
 import io.grpc.netty.NettyChannelBuilder;
@@ -45,15 +46,11 @@ import org.junit.jupiter.api.io.TempDir;
 @Slow
 class BadInputTest {
   @TempDir Path folder;
-  private int port;
-  private String client = "";
-  private String peer = "";
+  private MemberSpec spec;
 
   @BeforeEach
   void choosePorts() throws IOException {
-    port = FreePorts.next();
-    client = "http://127.0.0.1:" + port;
-    peer = "http://127.0.0.1:" + FreePorts.next();
+    spec = new MemberSpec("default", folder.resolve("data"));
   }
 
   private record Ended(int exit, String output) {
@@ -78,22 +75,8 @@ class BadInputTest {
     return new Ended(process.exitValue(), output);
   }
 
-  private List<String> memberArguments(String... more) {
-    List<String> arguments =
-        new ArrayList<>(
-            List.of(
-                "--data-dir", folder.resolve("data").toString(),
-                "--listen-client-urls", client,
-                "--advertise-client-urls", client,
-                "--listen-peer-urls", peer,
-                "--initial-advertise-peer-urls", peer,
-                "--initial-cluster", "default=" + peer));
-    arguments.addAll(Arrays.asList(more));
-    return arguments;
-  }
-
   private MemberProcess member() {
-    return new MemberProcess(folder.resolve("log"), client, List.of(), memberArguments());
+    return new MemberProcess(spec);
   }
 
   private void putOne(String key) {
@@ -131,7 +114,7 @@ class BadInputTest {
 
   private void withChannel(Use use) {
     ManagedChannel channel =
-        NettyChannelBuilder.forAddress("127.0.0.1", port).usePlaintext().build();
+        NettyChannelBuilder.forAddress("127.0.0.1", spec.clientPort()).usePlaintext().build();
     try {
       use.of(channel);
     } finally {
@@ -141,10 +124,8 @@ class BadInputTest {
 
   /// Makes a data directory with a few keys in it; the member has ended.
   private void dataWithKeys(int keys, boolean killed, String... flags) throws Exception {
-    List<String> arguments = new ArrayList<>(memberArguments());
-    arguments.addAll(List.of(flags));
-    try (MemberProcess member =
-        new MemberProcess(folder.resolve("log"), client, List.of(), arguments)) {
+    MemberSpec once = new MemberSpec("default", spec.dataDir(), spec.clientPort(), spec.peerPort());
+    try (MemberProcess member = new MemberProcess(once.set(flags))) {
       member.start();
       member.awaitHealthy(Duration.ofSeconds(120));
       for (int i = 0; i < keys; i++) {
@@ -200,14 +181,7 @@ class BadInputTest {
       first.awaitHealthy(Duration.ofSeconds(120));
       putOne("a");
       Path received = Files.writeString(folder.resolve("data/member/snap/tmp1.snap.db"), "half");
-      String otherClient = "http://127.0.0.1:" + FreePorts.next();
-      String otherPeer = "http://127.0.0.1:" + FreePorts.next();
-      Ended second =
-          run(
-              "--data-dir", folder.resolve("data").toString(),
-              "--listen-client-urls", otherClient,
-              "--advertise-client-urls", otherClient,
-              "--listen-peer-urls", otherPeer);
+      Ended second = run(new MemberSpec("default", spec.dataDir()).flags(), List.of());
       assertEquals(1, second.exit());
       assertTrue(
           second.reason().contains("in use") || second.reason().contains("lock"), second.output());
@@ -219,7 +193,7 @@ class BadInputTest {
   @Test
   void aDataDirectoryThatIsAFile() throws Exception {
     Files.writeString(folder.resolve("data"), "not a folder");
-    Ended ended = run(memberArguments(), List.of());
+    Ended ended = run(spec.flags(), List.of());
     assertEquals(1, ended.exit());
     assertTrue(ended.reason().contains("cannot access data directory"), ended.output());
   }
@@ -228,7 +202,7 @@ class BadInputTest {
   void aDataDirectoryThatCannotBeWritten() throws Exception {
     Path data = Files.createDirectory(folder.resolve("data"));
     Files.setPosixFilePermissions(data, PosixFilePermissions.fromString("r-xr-xr-x"));
-    Ended ended = run(memberArguments(), withoutPrivileges());
+    Ended ended = run(spec.flags(), withoutPrivileges());
     assertEquals(1, ended.exit());
     assertTrue(ended.reason().contains("permission denied"), ended.output());
   }
@@ -244,8 +218,9 @@ class BadInputTest {
 
   @Test
   void anOccupiedClientPort() throws Exception {
-    try (ServerSocket _ = new ServerSocket(port, 1, InetAddress.getByName("127.0.0.1"))) {
-      Ended ended = run(memberArguments(), List.of());
+    try (ServerSocket _ =
+        new ServerSocket(spec.clientPort(), 1, InetAddress.getByName("127.0.0.1"))) {
+      Ended ended = run(spec.flags(), List.of());
       assertEquals(1, ended.exit());
       assertTrue(ended.output().contains("address already in use"), ended.output());
     }
@@ -253,9 +228,9 @@ class BadInputTest {
 
   @Test
   void anOccupiedPeerPort() throws Exception {
-    int taken = Integer.parseInt(peer.substring(peer.lastIndexOf(':') + 1));
-    try (ServerSocket _ = new ServerSocket(taken, 1, InetAddress.getByName("127.0.0.1"))) {
-      Ended ended = run(memberArguments(), List.of());
+    try (ServerSocket _ =
+        new ServerSocket(spec.peerPort(), 1, InetAddress.getByName("127.0.0.1"))) {
+      Ended ended = run(spec.flags(), List.of());
       assertEquals(1, ended.exit());
       assertTrue(
           ended.output().toLowerCase(java.util.Locale.ROOT).contains("in use"), ended.output());
@@ -269,7 +244,7 @@ class BadInputTest {
     byte[] before = Files.readAllBytes(segment);
     int offset = indexOf(before, "value of key-3".getBytes(StandardCharsets.UTF_8));
     flip(segment, offset);
-    Ended ended = run(memberArguments(), List.of());
+    Ended ended = run(spec.flags(), List.of());
     assertEquals(1, ended.exit());
     assertTrue(ended.reason().contains(segment.getFileName().toString()), ended.output());
     assertTrue(ended.reason().contains("at byte"), ended.output());
@@ -300,7 +275,7 @@ class BadInputTest {
     Path db = folder.resolve("data/member/snap/db");
     byte[] before = Files.readAllBytes(db);
     Files.writeString(db, "this is no database, ".repeat(1000));
-    Ended ended = run(memberArguments(), List.of());
+    Ended ended = run(spec.flags(), List.of());
     assertEquals(1, ended.exit());
     assertTrue(ended.reason().contains(db.getFileName().toString()), ended.output());
     Files.write(db, before);
@@ -318,7 +293,7 @@ class BadInputTest {
     Files.write(wal.resolve("0000000000000000-0000000000000000.wal"), new byte[100]);
     Files.writeString(snap.resolve("tmp123"), "etcd's own");
     String before = contents(folder.resolve("data"));
-    Ended ended = run(memberArguments(), List.of());
+    Ended ended = run(spec.flags(), List.of());
     assertEquals(1, ended.exit());
     assertTrue(ended.reason().contains("cannot convert etcd's data directory"), ended.output());
     assertTrue(ended.reason().contains("db at byte 0: expected a bbolt meta page"), ended.output());
@@ -341,10 +316,8 @@ class BadInputTest {
   void aFolderForTemporaryFilesWhereNothingCanBeExecuted() throws Exception {
     try (SmallDisk disk = SmallDisk.mount(folder.resolve("temporary"), 8)) {
       disk.remount("noexec");
-      List<String> prefix =
-          List.of("env", "JAVA_TOOL_OPTIONS=-Djava.io.tmpdir=" + disk.folder().toAbsolutePath());
-      try (MemberProcess member =
-          new MemberProcess(folder.resolve("log"), client, prefix, memberArguments())) {
+      String option = "JAVA_TOOL_OPTIONS=-Djava.io.tmpdir=" + disk.folder().toAbsolutePath();
+      try (MemberProcess member = member().under("env", option)) {
         member.start();
         member.awaitHealthy(Duration.ofSeconds(120));
         putOne("a");
@@ -358,7 +331,7 @@ class BadInputTest {
     Path db = folder.resolve("data/member/snap/db");
     byte[] before = Files.readAllBytes(db);
     Files.write(db, Arrays.copyOf(before, before.length / 2));
-    Ended ended = run(memberArguments(), List.of());
+    Ended ended = run(spec.flags(), List.of());
     assertEquals(1, ended.exit());
     assertTrue(ended.reason().contains(db.toString()), ended.output());
     Files.write(db, before);
@@ -376,7 +349,7 @@ class BadInputTest {
     Path swapped = folder.resolve("data/member/wal");
     Files.move(swapped, folder.resolve("wal-of-this"));
     Files.move(other.resolve("member/wal"), swapped);
-    Ended ended = run(memberArguments(), List.of());
+    Ended ended = run(spec.flags(), List.of());
     assertEquals(1, ended.exit());
     assertTrue(ended.reason().contains("another cluster"), ended.output());
   }
@@ -392,7 +365,7 @@ class BadInputTest {
               new byte[] {0, 1, 2, 3, (byte) 0xff, (byte) 0xfe},
               "GET /nothing HTTP/1.1\r\nHost: x\r\n\r\n".getBytes(StandardCharsets.US_ASCII),
               "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\nrubbish".getBytes(StandardCharsets.US_ASCII))) {
-        try (Socket socket = new Socket("127.0.0.1", port)) {
+        try (Socket socket = new Socket("127.0.0.1", spec.clientPort())) {
           OutputStream out = socket.getOutputStream();
           out.write(garbage);
           out.flush();

@@ -8,6 +8,8 @@ import dev.etcdj.proto.etcdserverpb.KVGrpc;
 import dev.etcdj.proto.etcdserverpb.PutRequest;
 import dev.etcdj.proto.etcdserverpb.RangeRequest;
 import dev.etcdj.testkit.FreePorts;
+import dev.etcdj.testkit.MemberProcess;
+import dev.etcdj.testkit.MemberSpec;
 import dev.etcdj.testkit.RawHttp2;
 import io.grpc.ManagedChannel;
 import io.grpc.netty.NettyChannelBuilder;
@@ -51,25 +53,12 @@ class ConnectionFloodTest {
 
   @BeforeAll
   void start(@TempDir Path folder) throws Exception {
-    clientPort = FreePorts.next();
-    peerPort = FreePorts.next();
-    String client = "http://127.0.0.1:" + clientPort;
-    String peer = "http://127.0.0.1:" + peerPort;
     probes = "http://127.0.0.1:" + FreePorts.next();
-    member =
-        new MemberProcess(
-            folder.resolve("log"),
-            client,
-            List.of("bash", "-c", "ulimit -n " + DESCRIPTORS + " && exec \"$@\"", "bash"),
-            List.of(
-                "--data-dir", folder.resolve("data").toString(),
-                "--listen-client-urls", client,
-                "--advertise-client-urls", client,
-                "--listen-peer-urls", peer,
-                "--initial-advertise-peer-urls", peer,
-                "--initial-cluster", "default=" + peer,
-                "--listen-metrics-urls", probes,
-                "--log-level", "error"));
+    MemberSpec spec = new MemberSpec("default", folder.resolve("data"));
+    clientPort = spec.clientPort();
+    peerPort = spec.peerPort();
+    member = new MemberProcess(spec.set("--listen-metrics-urls=" + probes, "--log-level=error"));
+    member.under("bash", "-c", "ulimit -n " + DESCRIPTORS + " && exec \"$@\"", "bash");
     member.start();
     member.awaitHealthy(Duration.ofSeconds(120));
   }

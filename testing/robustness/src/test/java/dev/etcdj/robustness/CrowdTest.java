@@ -14,14 +14,14 @@ import dev.etcdj.proto.etcdserverpb.PutRequest;
 import dev.etcdj.proto.etcdserverpb.RangeRequest;
 import dev.etcdj.proto.etcdserverpb.RequestOp;
 import dev.etcdj.proto.etcdserverpb.TxnRequest;
-import dev.etcdj.testkit.FreePorts;
+import dev.etcdj.testkit.MemberProcess;
+import dev.etcdj.testkit.MemberSpec;
 import io.grpc.ManagedChannel;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.netty.NettyChannelBuilder;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -89,21 +89,8 @@ class CrowdTest {
 
   @BeforeAll
   void start(@TempDir Path folder) throws Exception {
-    port = FreePorts.next();
-    String client = "http://127.0.0.1:" + port;
-    String peer = "http://127.0.0.1:" + FreePorts.next();
-    member =
-        new MemberProcess(
-            folder.resolve("log"),
-            client,
-            List.of(),
-            List.of(
-                "--data-dir", folder.resolve("data").toString(),
-                "--listen-client-urls", client,
-                "--advertise-client-urls", client,
-                "--listen-peer-urls", peer,
-                "--initial-advertise-peer-urls", peer,
-                "--initial-cluster", "default=" + peer));
+    member = new MemberProcess(new MemberSpec("default", folder.resolve("data")));
+    port = member.spec().clientPort();
     member.jvmOptions(
         "-Xmx" + HEAP_MEGABYTES + "m", "-XX:MaxDirectMemorySize=" + DIRECT_MEGABYTES + "m");
     member.start();

@@ -360,7 +360,7 @@ class DiskFullTest {
       }
       // The client port does not serve until the member has caught up.
       String probes = "http://127.0.0.1:" + FreePorts.next();
-      cluster.member(0).flags("--listen-metrics-urls", probes);
+      cluster.member(0).spec().set("--listen-metrics-urls=" + probes);
       cluster.member(0).start();
       requireOneLine(cluster, 0);
       String log = cluster.member(0).logText();

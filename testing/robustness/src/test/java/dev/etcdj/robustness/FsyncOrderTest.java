@@ -9,7 +9,8 @@ import dev.etcdj.proto.etcdserverpb.KVGrpc;
 import dev.etcdj.proto.etcdserverpb.PutRequest;
 import dev.etcdj.proto.etcdserverpb.PutResponse;
 import dev.etcdj.proto.etcdserverpb.ResponseHeader;
-import dev.etcdj.testkit.FreePorts;
+import dev.etcdj.testkit.MemberProcess;
+import dev.etcdj.testkit.MemberSpec;
 import io.grpc.ManagedChannel;
 import io.grpc.netty.NettyChannelBuilder;
 import java.io.IOException;
@@ -166,33 +167,12 @@ class FsyncOrderTest {
 
     Traced(Path folder, Path trace) throws Exception {
       assumeTrue(Files.isExecutable(Path.of("/usr/bin/strace")), "needs strace");
-      int port = FreePorts.next();
-      String client = "http://127.0.0.1:" + port;
-      String peer = "http://127.0.0.1:" + FreePorts.next();
-      member =
-          new MemberProcess(
-              folder.resolve("log"),
-              client,
-              List.of(
-                  "strace",
-                  "-f",
-                  "-ttt",
-                  "-xx",
-                  "-s",
-                  "4096",
-                  "-o",
-                  trace.toString(),
-                  "-e",
-                  "trace=fdatasync,pwrite64,pwritev,pwritev2,sendmsg,writev,sendto,write"),
-              List.of(
-                  "--data-dir", folder.resolve("data").toString(),
-                  "--listen-client-urls", client,
-                  "--advertise-client-urls", client,
-                  "--listen-peer-urls", peer,
-                  "--initial-advertise-peer-urls", peer,
-                  "--initial-cluster", "default=" + peer));
+      member = new MemberProcess(new MemberSpec("default", folder.resolve("data")));
+      String calls = "trace=fdatasync,pwrite64,pwritev,pwritev2,sendmsg,writev,sendto,write";
+      member.under("strace", "-f", "-ttt", "-xx", "-s4096", "-o" + trace, "-e", calls);
       member.start();
       member.awaitHealthy(Duration.ofSeconds(180));
+      int port = member.spec().clientPort();
       channel = NettyChannelBuilder.forAddress("127.0.0.1", port).usePlaintext().build();
     }
 

@@ -8,10 +8,11 @@ import dev.etcdj.client.ClientConfig;
 import dev.etcdj.client.transport.TlsOptions;
 import dev.etcdj.testkit.FreePorts;
 import dev.etcdj.testkit.LargeCertificates;
+import dev.etcdj.testkit.MemberProcess;
+import dev.etcdj.testkit.MemberSpec;
 import java.io.File;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -24,31 +25,24 @@ class LargeCertificateTest {
   @Test
   void neitherSideNeedsAJvmOption(@TempDir Path folder) throws Exception {
     LargeCertificates files = LargeCertificates.write(folder, "127.0.0.1");
-    String url = "https://127.0.0.1:" + FreePorts.next();
-    String health = "http://127.0.0.1:" + FreePorts.next();
-    List<String> flags =
-        List.of(
-            "--data-dir=" + folder.resolve("data"),
-            "--listen-client-urls=" + url,
-            "--advertise-client-urls=" + url,
-            "--listen-metrics-urls=" + health,
-            "--listen-peer-urls=http://127.0.0.1:" + FreePorts.next(),
-            "--client-cert-auth",
-            "--trusted-ca-file=" + files.ca(),
-            "--cert-file=" + files.chain(),
-            "--key-file=" + files.key());
-    try (MemberProcess member =
-        new MemberProcess(folder.resolve("log"), health, List.of(), flags)) {
+    MemberSpec spec = new MemberSpec("default", folder.resolve("data")).clientScheme("https");
+    spec.set(
+        "--listen-metrics-urls=http://127.0.0.1:" + FreePorts.next(),
+        "--client-cert-auth",
+        "--trusted-ca-file=" + files.ca(),
+        "--cert-file=" + files.chain(),
+        "--key-file=" + files.key());
+    try (MemberProcess member = new MemberProcess(spec)) {
       member.start();
       member.awaitHealthy(Duration.ofSeconds(120));
       Process client =
           new ProcessBuilder(
-                  MemberJvm.COMMAND.getFirst(),
+                  Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                   "-XX:TieredStopAtLevel=1",
                   "-cp",
                   System.getProperty("java.class.path"),
                   Put.class.getName(),
-                  url,
+                  spec.clientUrl(),
                   files.ca().toString(),
                   files.chain().toString(),
                   files.key().toString())

@@ -33,7 +33,7 @@ class LeaderPriorityClusterTest {
   @Test
   void thePreferredMemberLeadsWheneverItCan(@TempDir Path folder) throws Exception {
     try (ProcessCluster cluster = new ProcessCluster(folder, 3)) {
-      cluster.member(PREFERRED).flags("--leader-priority=100");
+      cluster.member(PREFERRED).spec().set("--leader-priority=100");
       cluster.start();
       Thread writer = Thread.ofVirtual().start(() -> write(cluster));
       awaitPreferred(cluster);

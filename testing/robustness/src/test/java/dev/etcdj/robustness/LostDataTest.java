@@ -14,6 +14,7 @@ import dev.etcdj.proto.etcdserverpb.MemberListRequest;
 import dev.etcdj.proto.etcdserverpb.MemberRemoveRequest;
 import dev.etcdj.proto.etcdserverpb.PutRequest;
 import dev.etcdj.server.durable.RefetchRequest;
+import dev.etcdj.testkit.MemberProcess;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -70,7 +71,7 @@ class LostDataTest {
 
       delete(data);
       ends(member, "has already been bootstrapped, but has no WAL");
-      member.flags("--initial-cluster-state", "existing");
+      member.spec().set("--initial-cluster-state=existing");
       ends(member, "has already been bootstrapped, but has no WAL");
 
       assertEquals(41, cluster.revision(0));
@@ -151,7 +152,7 @@ class LostDataTest {
       copy(copy, data);
       ends(member, LOST_ENTRIES);
 
-      member.flags("--force-new-cluster");
+      member.spec().set("--force-new-cluster");
       member.start();
       member.awaitHealthy(END);
       cluster.reconnect();

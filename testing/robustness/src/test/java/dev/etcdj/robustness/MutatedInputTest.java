@@ -16,7 +16,8 @@ import dev.etcdj.proto.etcdserverpb.RequestOp;
 import dev.etcdj.proto.etcdserverpb.TxnRequest;
 import dev.etcdj.proto.etcdserverpb.WatchCreateRequest;
 import dev.etcdj.proto.etcdserverpb.WatchRequest;
-import dev.etcdj.testkit.FreePorts;
+import dev.etcdj.testkit.MemberProcess;
+import dev.etcdj.testkit.MemberSpec;
 import dev.etcdj.testkit.RawHttp2;
 import io.grpc.ManagedChannel;
 import io.grpc.netty.NettyChannelBuilder;
@@ -76,30 +77,12 @@ class MutatedInputTest {
 
   @BeforeAll
   void start(@TempDir Path folder) throws Exception {
-    port = FreePorts.next();
-    peerPort = FreePorts.next();
-    String address = "127.0.0.1:" + port;
-    String peer = "http://127.0.0.1:" + peerPort;
-    member =
-        new MemberProcess(
-            folder.resolve("log"),
-            "http://" + address,
-            List.of(),
-            List.of(
-                "--data-dir",
-                folder.resolve("data").toString(),
-                // Both on one port.
-                "--listen-client-urls",
-                "http://" + address + ",https://" + address,
-                "--advertise-client-urls",
-                "http://" + address,
-                "--auto-tls",
-                "--listen-peer-urls",
-                peer,
-                "--initial-advertise-peer-urls",
-                peer,
-                "--initial-cluster",
-                "default=" + peer));
+    MemberSpec spec = new MemberSpec("default", folder.resolve("data"));
+    port = spec.clientPort();
+    peerPort = spec.peerPort();
+    // Both on one port.
+    String urls = spec.clientUrl() + ",https://127.0.0.1:" + port;
+    member = new MemberProcess(spec.set("--listen-client-urls=" + urls, "--auto-tls"));
     member.start();
     member.awaitHealthy(Duration.ofSeconds(120));
   }

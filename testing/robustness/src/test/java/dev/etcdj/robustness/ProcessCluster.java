@@ -14,7 +14,8 @@ import dev.etcdj.proto.etcdserverpb.MemberRemoveRequest;
 import dev.etcdj.proto.etcdserverpb.RangeRequest;
 import dev.etcdj.proto.etcdserverpb.StatusRequest;
 import dev.etcdj.proto.etcdserverpb.StatusResponse;
-import dev.etcdj.testkit.FreePorts;
+import dev.etcdj.testkit.MemberProcess;
+import dev.etcdj.testkit.MemberSpec;
 import io.grpc.ManagedChannel;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
@@ -28,8 +29,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.IntUnaryOperator;
-import java.util.stream.Collectors;
-import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /// A cluster of member processes on loopback ports, with one channel to each.
 public final class ProcessCluster implements AutoCloseable {
@@ -38,16 +38,12 @@ public final class ProcessCluster implements AutoCloseable {
 
   private final Path folder;
   private final IntUnaryOperator front;
-  private final List<String> flags;
+  private final String[] flags;
 
   // Grow while clients read them.
   private final List<MemberProcess> members = new CopyOnWriteArrayList<>();
   private final List<ManagedChannel> channels = new CopyOnWriteArrayList<>();
-  private final List<Integer> ports = new CopyOnWriteArrayList<>();
   private final List<Integer> voters = new CopyOnWriteArrayList<>();
-
-  /// By number, what its peers are told.
-  private final List<String> peerUrls = new ArrayList<>();
 
   /// @param flags further flags for every member
   ProcessCluster(Path folder, int size, String... flags) throws Exception {
@@ -62,58 +58,27 @@ public final class ProcessCluster implements AutoCloseable {
       throws Exception {
     this.folder = folder;
     this.front = front;
-    this.flags = List.of(flags);
-    List<Integer> peerPorts = new ArrayList<>();
+    this.flags = flags;
+    List<MemberSpec> founders = new ArrayList<>();
     for (int i = 0; i < size; i++) {
-      peerPorts.add(newPeer());
+      founders.add(newSpec(i));
       voters.add(i);
     }
-    for (int i = 0; i < size; i++) {
-      addProcess(program, peerPorts.get(i), "new");
-    }
+    founders.forEach(spec -> addProcess(spec.formCluster(founders), program));
   }
 
-  private int newPeer() throws IOException {
-    int port = FreePorts.next();
-    peerUrls.add("http://127.0.0.1:" + front.applyAsInt(port));
-    return port;
+  private MemberSpec newSpec(int i) throws IOException {
+    MemberSpec spec = new MemberSpec("m" + i, folder.resolve("m" + i)).set(flags);
+    return spec.advertisePeerUrl("http://127.0.0.1:" + front.applyAsInt(spec.peerPort()));
   }
 
-  /// The process of the next number, which knows the voters and itself.
-  private void addProcess(List<String> program, int peerPort, String state) throws IOException {
-    int i = members.size();
-    int port = FreePorts.next();
-    String client = "http://127.0.0.1:" + port;
-    List<String> command = new ArrayList<>(program);
-    command.addAll(
-        List.of(
-            "--name",
-            "m" + i,
-            "--data-dir",
-            folder.resolve("m" + i).toString(),
-            "--listen-client-urls",
-            client,
-            "--advertise-client-urls",
-            client,
-            "--listen-peer-urls",
-            "http://127.0.0.1:" + peerPort,
-            "--initial-advertise-peer-urls",
-            peerUrls.get(i),
-            "--initial-cluster-state",
-            state,
-            "--initial-cluster",
-            IntStream.concat(voters.stream().mapToInt(n -> n), IntStream.of(i))
-                .distinct()
-                .mapToObj(n -> "m" + n + "=" + peerUrls.get(n))
-                .collect(Collectors.joining(","))));
-    command.addAll(flags);
+  private void addProcess(MemberSpec spec, List<String> program) {
     channels.add(
-        NettyChannelBuilder.forAddress("127.0.0.1", port)
+        NettyChannelBuilder.forAddress("127.0.0.1", spec.clientPort())
             .usePlaintext()
             .maxInboundMessageSize(64 << 20)
             .build());
-    ports.add(port);
-    members.add(new MemberProcess(folder.resolve("m" + i + ".log"), client, command));
+    members.add(new MemberProcess(spec, program));
   }
 
   /// Adds a member as a learner and makes it a voter when it has caught up.
@@ -121,11 +86,12 @@ public final class ProcessCluster implements AutoCloseable {
   /// @param program what runs it, given its flags
   void join(List<String> program) throws Exception {
     int i = size();
-    int peerPort = newPeer();
+    MemberSpec spec = newSpec(i);
     MemberAddRequest learner =
-        MemberAddRequest.newBuilder().addPeerURLs(peerUrls.get(i)).setIsLearner(true).build();
+        MemberAddRequest.newBuilder().addPeerURLs(spec.peerUrl()).setIsLearner(true).build();
     long id = change(cluster -> cluster.memberAdd(learner).getMember().getID());
-    addProcess(program, peerPort, "existing");
+    Stream<MemberSpec> others = voters.stream().map(n -> member(n).spec());
+    addProcess(spec.joinCluster(Stream.concat(others, Stream.of(spec)).toList()), program);
     members.get(i).start();
     MemberPromoteRequest promotion = MemberPromoteRequest.newBuilder().setID(id).build();
     change(cluster -> cluster.memberPromote(promotion));
@@ -189,7 +155,7 @@ public final class ProcessCluster implements AutoCloseable {
   }
 
   public int clientPort(int i) {
-    return ports.get(i);
+    return member(i).spec().clientPort();
   }
 
   public ManagedChannel channel(int i) {

@@ -2,6 +2,7 @@ package dev.etcdj.robustness;
 
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.etcdj.testkit.MemberProcess;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;

@@ -28,8 +28,7 @@ class SnapshotCatchUpTest {
   @Test
   void aMemberLongAwayReturnsBySnapshot(@TempDir Path folder) throws Exception {
     try (ProcessCluster cluster =
-        new ProcessCluster(
-            folder, 3, "--snapshot-count", "100", "--snapshot-catchup-entries", "50")) {
+        new ProcessCluster(folder, 3, "--snapshot-count=100", "--snapshot-catchup-entries=50")) {
       cluster.start();
       put(cluster, 0, 20);
       cluster.member(2).kill();

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import com.google.protobuf.ByteString;
 import dev.etcdj.proto.etcdserverpb.KVGrpc;
 import dev.etcdj.proto.etcdserverpb.PutRequest;
+import dev.etcdj.testkit.MemberProcess;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;

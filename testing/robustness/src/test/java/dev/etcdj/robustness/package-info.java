@@ -1,9 +1,9 @@
 /// Real member processes, killed, restarted and fed bad input; what clients saw is checked against
 /// what the members hold.
 ///
-/// Read in this order: [MemberProcess], [ProcessCluster], [History] (what clients saw, and the
-/// checks), [Writers], [Follower]; then the tests. The package `chaos` has programs of the Java
-/// client meet the same.
+/// Read in this order: the kit's `MemberProcess`, [ProcessCluster], [History] (what clients saw,
+/// and the checks), [Writers], [Follower]; then the tests. The package `chaos` has programs of the
+/// Java client meet the same.
 @NullMarked
 package dev.etcdj.robustness;
 

@@ -10,10 +10,10 @@ import dev.etcdj.server.config.ServerConfig;
 import dev.etcdj.server.embed.EtcdServer;
 import dev.etcdj.testkit.FreePorts;
 import dev.etcdj.testkit.GoProgram;
+import dev.etcdj.testkit.MemberProcess;
+import dev.etcdj.testkit.MemberSpec;
 import java.io.IOException;
 import java.net.URI;
-import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -135,32 +135,21 @@ class CertificateOracleTest {
 
   private List<String> askEtcd(GoProgram go, Path own, Path trusted, Path revoked, List<Path> files)
       throws Exception {
-    String address = "127.0.0.1:" + FreePorts.next();
-    Path log = folder.resolve("etcd.log");
-    Process etcd =
-        new ProcessBuilder(
-                System.getProperty("oracle.etcd"),
-                "--data-dir=" + folder.resolve("etcd"),
-                "--listen-client-urls=https://" + address,
-                "--advertise-client-urls=https://" + address,
-                "--listen-peer-urls=http://127.0.0.1:" + FreePorts.next(),
-                "--enable-grpc-gateway=false",
-                "--cert-file=" + own,
-                "--key-file=" + own,
-                "--trusted-ca-file=" + trusted,
-                "--client-crl-file=" + revoked,
-                "--client-cert-auth")
-            .redirectErrorStream(true)
-            .redirectOutput(log.toFile())
-            .start();
-    try {
-      while (!Files.readString(log, StandardCharsets.ISO_8859_1).contains("ready to serve")) {
-        assertTrue(etcd.isAlive(), Files.readString(log, StandardCharsets.ISO_8859_1));
+    MemberSpec spec = new MemberSpec("default", folder.resolve("etcd")).clientScheme("https");
+    spec.set(
+        "--enable-grpc-gateway=false",
+        "--cert-file=" + own,
+        "--key-file=" + own,
+        "--trusted-ca-file=" + trusted,
+        "--client-crl-file=" + revoked,
+        "--client-cert-auth");
+    try (MemberProcess etcd = new MemberProcess(spec, List.of(System.getProperty("oracle.etcd")))) {
+      etcd.start();
+      while (!etcd.logText().contains("ready to serve")) {
+        assertTrue(etcd.running(), etcd.logText());
         Thread.sleep(50);
       }
-      return ask(go, address, own, files);
-    } finally {
-      etcd.destroyForcibly().waitFor();
+      return ask(go, "127.0.0.1:" + spec.clientPort(), own, files);
     }
   }
 

@@ -18,7 +18,6 @@ import java.util.TreeSet;
 import java.util.concurrent.Callable;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -154,17 +153,11 @@ abstract class IncidentFixture {
 
   static void startCluster(IncidentMember... members) throws Exception {
     for (IncidentMember member : members) {
-      member.set("initial-cluster", initialCluster(members)).launch();
+      member.forms(members).launch();
     }
     for (IncidentMember member : members) {
       member.awaitReady();
     }
-  }
-
-  static String initialCluster(IncidentMember... members) {
-    return Stream.of(members)
-        .map(one -> one.name + "=" + one.peerUrl())
-        .collect(Collectors.joining(","));
   }
 
   static void makeLeader(IncidentMember leader, IncidentMember... others) throws Exception {

@@ -8,7 +8,8 @@ import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
 import dev.etcdj.server.config.flags.ConfigLoader;
 import dev.etcdj.server.embed.EtcdServer;
-import dev.etcdj.testkit.FreePorts;
+import dev.etcdj.testkit.MemberProcess;
+import dev.etcdj.testkit.MemberSpec;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.Socket;
@@ -16,7 +17,6 @@ import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -25,8 +25,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Random;
-import java.util.TreeMap;
 import java.util.function.IntFunction;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// A member that runs in this JVM, or as a process if it has a program. Load reaches it through
@@ -39,52 +39,53 @@ final class IncidentMember implements AutoCloseable {
           .build();
 
   final String name;
-  final int clientPort = FreePorts.next();
-  final int peerPort = FreePorts.next();
-  final String url = url(clientPort);
-  final Path data;
+  final MemberSpec spec;
+  final String url;
 
-  private final Path log;
-  private final Map<String, String> flags = new TreeMap<>();
-  private List<String> program = List.of();
   private @Nullable EtcdServer server;
-  private @Nullable Process process;
+  private @Nullable MemberProcess process;
+
+  /// The process of the next start; null for a member in this JVM.
+  private @Nullable MemberProcess next;
 
   IncidentMember(String name, Path folder) throws IOException {
     this.name = name;
-    data = folder.resolve(name);
-    log = folder.resolve(name + ".log");
-    set("name", name).set("data-dir", data);
-    set("listen-client-urls", url).set("advertise-client-urls", url);
-    set("listen-peer-urls", url(peerPort)).set("initial-advertise-peer-urls", url(peerPort));
-    set("initial-cluster", name + "=" + peerUrl());
-  }
-
-  static String url(int port) {
-    return "http://127.0.0.1:" + port;
+    spec = new MemberSpec(name, folder.resolve(name));
+    url = spec.clientUrl();
   }
 
   String peerUrl() {
-    return Objects.requireNonNull(flags.get("initial-advertise-peer-urls"));
+    return spec.peerUrl();
   }
 
   /// Sets a flag for the next start.
   IncidentMember set(String flag, Object value) {
-    flags.put(flag, value.toString());
+    spec.set("--" + flag + "=" + value);
+    return this;
+  }
+
+  /// Makes it begin a cluster of `members`, which include it.
+  IncidentMember forms(IncidentMember... members) {
+    spec.formCluster(Stream.of(members).map(member -> member.spec).toList());
+    return this;
+  }
+
+  /// Makes it join the running cluster of `members`, which include it.
+  IncidentMember joins(IncidentMember... members) {
+    spec.joinCluster(Stream.of(members).map(member -> member.spec).toList());
     return this;
   }
 
   IncidentMember asEtcd() {
     String etcd = System.getProperty("oracle.etcd", "");
     assumeTrue(!etcd.isEmpty(), "name a real etcd with -Doracle.etcd=FILE");
-    program = List.of(etcd);
+    next = new MemberProcess(spec, List.of(etcd));
     return this;
   }
 
   /// @param wrapper a command that runs the JVM
   IncidentMember asProcess(String... wrapper) {
-    program = new ArrayList<>(List.of(wrapper));
-    program.addAll(
+    List<String> program =
         List.of(
             Path.of(System.getProperty("java.home"), "bin", "java").toString(),
             "@../../bin/lib/jvm-access.options",
@@ -97,21 +98,20 @@ final class IncidentMember implements AutoCloseable {
             "-XX:TieredStopAtLevel=1",
             "-cp",
             System.getProperty("java.class.path"),
-            "dev.etcdj.server.main.Main"));
+            "dev.etcdj.server.main.Main");
+    next = new MemberProcess(spec, program).under(wrapper);
     return this;
   }
 
   /// Starts or restarts the member, and does not wait for it.
   IncidentMember launch() throws Exception {
     close();
-    List<String> line = new ArrayList<>(program);
-    flags.forEach((flag, value) -> line.add("--" + flag + "=" + value));
-    if (program.isEmpty()) {
-      var request = new ConfigLoader(Map.of(), "").load(line.toArray(String[]::new));
+    process = next;
+    if (process == null) {
+      var request = new ConfigLoader(Map.of(), "").load(spec.flags().toArray(String[]::new));
       server = EtcdServer.start(((ConfigLoader.Request.Run) request).config());
     } else {
-      process =
-          new ProcessBuilder(line).redirectErrorStream(true).redirectOutput(log.toFile()).start();
+      process.start();
     }
     return this;
   }
@@ -123,8 +123,8 @@ final class IncidentMember implements AutoCloseable {
   IncidentMember awaitReady() throws Exception {
     IncidentFixture.await(
         () -> {
-          if (process != null && !process.isAlive()) {
-            throw new IllegalStateException(Files.readString(log));
+          if (process != null && !process.running()) {
+            throw new IllegalStateException(process.logText());
           }
           assertTrue(call("maintenance/alarm", "{}").has("header"), name + " does not commit");
         });
@@ -197,7 +197,7 @@ final class IncidentMember implements AutoCloseable {
 
   /// Sends a request on a new connection, and reads nothing.
   Socket sendWithoutReading(String path, String json) throws IOException {
-    Socket socket = new Socket(InetAddress.getLoopbackAddress(), clientPort);
+    Socket socket = new Socket(InetAddress.getLoopbackAddress(), spec.clientPort());
     socket.setReceiveBufferSize(1 << 16);
     String request =
         "POST /v3/%s HTTP/1.1\r\nHost: localhost\r\nContent-Length: %d\r\n\r\n%s"
@@ -233,12 +233,7 @@ final class IncidentMember implements AutoCloseable {
       server = null;
     }
     if (process != null) {
-      List<ProcessHandle> wrapped = process.descendants().toList();
-      if (wrapped.isEmpty()) {
-        process.destroyForcibly();
-      }
-      wrapped.forEach(ProcessHandle::destroyForcibly);
-      process.onExit().join();
+      process.close();
       process = null;
     }
   }

@@ -30,8 +30,8 @@ class NetworkIncidentTest extends IncidentFixture {
     m2 = member("m2");
     m3 = member("m3");
     for (IncidentMember member : List.of(m1, m2, m3)) {
-      links.add(new FaultyLink(member.peerPort));
-      member.set("initial-advertise-peer-urls", links.getLast().url());
+      links.add(new FaultyLink(member.spec.peerPort()));
+      member.spec.advertisePeerUrl(links.getLast().url());
     }
     startCluster(m1, m2, m3);
     makeLeader(m1, m2, m3);

@@ -85,7 +85,9 @@ class ResourceIncidentTest extends IncidentFixture {
       follow(Kind.HOT_KEY, "/hot");
     }
     ManagedChannel impatient =
-        NettyChannelBuilder.forAddress("127.0.0.1", member.clientPort).usePlaintext().build();
+        NettyChannelBuilder.forAddress("127.0.0.1", member.spec.clientPort())
+            .usePlaintext()
+            .build();
     closedLater(impatient::shutdownNow);
     PutRequest put = PutRequest.newBuilder().setKey(ByteString.copyFromUtf8("k")).build();
     try (AutoCloseable _ =
@@ -101,7 +103,8 @@ class ResourceIncidentTest extends IncidentFixture {
       follow(Kind.SLOW_WAL, "of m1");
     }
     repeat(1, 100, () -> member.tryPut("k", 1));
-    try (AutoCloseable _ = member.delaySyncs(2_100, "-P" + member.data.resolve("member/snap/db"))) {
+    try (AutoCloseable _ =
+        member.delaySyncs(2_100, "-P" + member.spec.dataDir().resolve("member/snap/db"))) {
       follow(Kind.SLOW_STORE, "commits of its store");
     }
   }

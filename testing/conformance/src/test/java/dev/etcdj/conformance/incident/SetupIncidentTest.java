@@ -43,9 +43,7 @@ class SetupIncidentTest extends IncidentFixture {
     follow(Kind.NO_LEADER, "Recover the quorum");
     options += " --cluster=false";
     follow(Kind.NEVER_STARTED, "after you have started it");
-    m2.set("initial-cluster", initialCluster(m1, m2))
-        .set("initial-cluster-state", "existing")
-        .start();
+    m2.joins(m1, m2).start();
   }
 
   @Test
@@ -94,7 +92,7 @@ class SetupIncidentTest extends IncidentFixture {
   void aMemberHasWrongFlags() throws Exception {
     IncidentMember m1 = member("m1");
     IncidentMember m2 = member("m2").set("max-txn-ops", 7);
-    startCluster(m1, m2.set("advertise-client-urls", IncidentMember.url(FreePorts.next())));
+    startCluster(m1, m2.set("advertise-client-urls", "http://127.0.0.1:" + FreePorts.next()));
     follow(Kind.CLIENT_URL, "m2 runs");
     m2.set("advertise-client-urls", m2.url).start();
     follow(Kind.SETTINGS, "7 on m2");
@@ -117,8 +115,8 @@ class SetupIncidentTest extends IncidentFixture {
     IncidentMember m1 = member("m1").asProcess();
     try (IncidentMember m2 = member("m2");
         IncidentMember m3 = member("m3")) {
-      m2.set("initial-cluster", initialCluster(m1, m2, m3)).launch();
-      m3.set("initial-cluster", initialCluster(m1, m2, m3)).start();
+      m2.forms(m1, m2, m3).launch();
+      m3.forms(m1, m2, m3).start();
       m1.start();
       follow(Kind.SECOND_CLUSTER, "m1 got");
       assertTrue(Files.readString(folder.resolve("m1.log")).contains("a second cluster runs"));
@@ -153,9 +151,7 @@ class SetupIncidentTest extends IncidentFixture {
     ctl("member remove " + Long.toHexString(m3.id()));
     m3.close();
     ctl("member add m4 --learner --peer-urls " + m4.peerUrl());
-    m4.set("initial-cluster", initialCluster(m1, m2, m4))
-        .set("initial-cluster-state", "existing")
-        .launch();
+    m4.joins(m1, m2, m4).launch();
     await(() -> assertTrue(m4.call("maintenance/status", "{}").has("leader")));
     ctl("member promote " + Long.toHexString(m4.id()));
     awaitEnd(Kind.values());
@@ -203,9 +199,8 @@ class SetupIncidentTest extends IncidentFixture {
         .issue("m1", now.minusSeconds(60), now.plusSeconds(3_600), "127.0.0.1")
         .write(cert, key);
     IncidentMember member = member("m1").set("cert-file", cert).set("key-file", key);
-    String url = member.url.replace("http:", "https:");
-    member.set("trusted-ca-file", ca);
-    member.set("listen-client-urls", url).set("advertise-client-urls", url).launch();
+    String url = member.spec.clientScheme("https").clientUrl();
+    member.set("trusted-ca-file", ca).launch();
     connection = "--endpoints %s --cacert '%s' --cert %s --key %s".formatted(url, ca, cert, key);
     try (AutoCloseable _ =
         repeat(
@@ -272,12 +267,12 @@ class SetupIncidentTest extends IncidentFixture {
     startCluster(m1, member("m2"), m3);
     m3.put("k", 1);
     m3.close();
-    changeFirstVersion(m3.data.resolve("member/snap"));
+    changeFirstVersion(m3.spec.dataDir().resolve("member/snap"));
     m3.start();
     repeat(1, 200, () -> m1.tryPut("k", 1));
     String next = follow(Kind.CORRUPT, "raised for m3").next();
     m3.close();
-    RefetchRequest.write(m3.data, null);
+    RefetchRequest.write(m3.spec.dataDir(), null);
     m3.start();
     await(() -> run(next.split("then run: ", 2)[1]));
     m3.put("k", 1);

@@ -15,7 +15,8 @@ import dev.etcdj.client.watch.Watcher;
 import dev.etcdj.server.embed.EtcdCluster;
 import dev.etcdj.server.embed.EtcdServer;
 import dev.etcdj.server.embed.MovableClock;
-import dev.etcdj.testkit.FreePorts;
+import dev.etcdj.testkit.MemberProcess;
+import dev.etcdj.testkit.MemberSpec;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -47,8 +48,7 @@ abstract class ServerUnderTest {
 
   private final MovableClock clock = new MovableClock();
   private EtcdCluster embedded;
-  private String peerUrl;
-  private Process process;
+  private MemberProcess process;
 
   static List<String> servers() {
     return List.of(System.getProperty("client.etcd", EMBEDDED).split(","));
@@ -64,8 +64,10 @@ abstract class ServerUnderTest {
               .startCluster(1);
       endpoint = embedded.endpoints().getFirst();
     } else {
-      endpoint = "http://127.0.0.1:" + FreePorts.next();
-      peerUrl = "http://127.0.0.1:" + FreePorts.next();
+      MemberSpec spec = new MemberSpec("default", folder.resolve("data"));
+      spec.set("--heartbeat-interval=10", "--election-timeout=100", "--bcrypt-cost=4");
+      process = new MemberProcess(spec, List.of(server));
+      endpoint = spec.clientUrl();
       launch(300);
     }
     config = ClientConfig.to(endpoint).withCallTimeout(Duration.ofSeconds(60));
@@ -75,23 +77,9 @@ abstract class ServerUnderTest {
   }
 
   private void launch(int tokenSeconds) throws Exception {
-    if (process != null) {
-      process.destroyForcibly().waitFor();
-    }
-    process =
-        new ProcessBuilder(
-                server,
-                "--data-dir=" + folder.resolve("data"),
-                "--listen-client-urls=" + endpoint,
-                "--advertise-client-urls=" + endpoint,
-                "--listen-peer-urls=" + peerUrl,
-                "--heartbeat-interval=10",
-                "--election-timeout=100",
-                "--bcrypt-cost=4",
-                "--auth-token-ttl=" + tokenSeconds)
-            .redirectErrorStream(true)
-            .redirectOutput(folder.resolve("log").toFile())
-            .start();
+    process.close();
+    process.spec().set("--auth-token-ttl=" + tokenSeconds);
+    process.start();
   }
 
   void restart() throws Exception {
@@ -115,12 +103,12 @@ abstract class ServerUnderTest {
   }
 
   @AfterEach
-  void stop() throws InterruptedException {
+  void stop() {
     client.close();
     if (embedded != null) {
       embedded.close();
     } else {
-      process.destroyForcibly().waitFor();
+      process.close();
     }
   }
 

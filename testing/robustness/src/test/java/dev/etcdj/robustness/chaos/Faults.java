@@ -2,8 +2,8 @@ package dev.etcdj.robustness.chaos;
 
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.etcdj.robustness.MemberProcess;
 import dev.etcdj.robustness.ProcessCluster;
+import dev.etcdj.testkit.MemberProcess;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collections;

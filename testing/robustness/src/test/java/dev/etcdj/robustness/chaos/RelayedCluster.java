@@ -1,8 +1,8 @@
 package dev.etcdj.robustness.chaos;
 
-import dev.etcdj.robustness.MemberProcess;
 import dev.etcdj.robustness.ProcessCluster;
 import dev.etcdj.testkit.FaultyLink;
+import dev.etcdj.testkit.MemberProcess;
 import java.io.IOException;
 import java.net.Socket;
 import java.nio.file.Files;

@@ -1,4 +1,4 @@
-package dev.etcdj.robustness;
+package dev.etcdj.testkit;
 
 import static java.nio.file.StandardOpenOption.CREATE;
 import static java.nio.file.StandardOpenOption.WRITE;

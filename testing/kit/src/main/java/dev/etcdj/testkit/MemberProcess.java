@@ -1,4 +1,6 @@
-package dev.etcdj.robustness;
+package dev.etcdj.testkit;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.io.IOException;
 import java.net.URI;
@@ -14,30 +16,43 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/// One member as an operating system process.
+/// A member of etcd-j or of etcd as an operating system process. Its output is appended to a file
+/// beside its data directory, whose name ends in `.log`.
+///
+/// ```java
+/// MemberSpec spec = new MemberSpec("m", folder.resolve("m")).set("--log-level=debug");
+/// try (MemberProcess member = new MemberProcess(spec)) {
+///   member.start();
+///   member.awaitHealthy(Duration.ofSeconds(120));
+///   member.kill();
+///   member.start();
+/// }
+/// ```
 public final class MemberProcess implements AutoCloseable {
-  private static final HttpClient HTTP =
-      HttpClient.newBuilder().connectTimeout(Duration.ofSeconds(1)).build();
-
   private static final @Nullable String LAUNCHER = System.getenv("CI_LAUNCHER");
 
+  private final MemberSpec spec;
   private final Path log;
-  private final List<String> command;
-  private final String clientUrl;
+  private final List<String> program;
+  private List<String> wrapper = List.of();
   private @Nullable Process process;
 
-  /// @param prefix put before the JVM's command line, such as a tracer; mostly empty
-  MemberProcess(Path log, String clientUrl, List<String> prefix, List<String> arguments) {
-    this(log, clientUrl, prefix);
-    command.addAll(javaCommand());
-    command.addAll(arguments);
+  /// A client loads the JDK's TLS settings, so only the tests that need one create it.
+  private static final class Http {
+    static final HttpClient CLIENT =
+        HttpClient.newBuilder().connectTimeout(Duration.ofSeconds(1)).build();
   }
 
-  /// @param command a member of ours or of etcd, with its flags
-  MemberProcess(Path log, String clientUrl, List<String> command) {
-    this.log = log;
-    this.clientUrl = clientUrl;
-    this.command = new ArrayList<>(command);
+  /// A member of etcd-j.
+  public MemberProcess(MemberSpec spec) {
+    this(spec, javaCommand());
+  }
+
+  /// @param program what runs a member, given its flags, such as the binary of etcd
+  public MemberProcess(MemberSpec spec, List<String> program) {
+    this.spec = spec;
+    this.log = Path.of(spec.dataDir() + ".log");
+    this.program = new ArrayList<>(program);
   }
 
   /// What starts a member of ours: the launcher in `CI_LAUNCHER`, or else a JVM with the tests'
@@ -48,30 +63,34 @@ public final class MemberProcess implements AutoCloseable {
 
   /// Adds options of the JVM, which overrule the usual ones; before the start. They are meant for
   /// the tests' own JVM, so such a member does not use a launcher.
-  void jvmOptions(String... options) {
-    int launcher = command.indexOf(LAUNCHER);
-    if (launcher >= 0) {
-      command.remove(launcher);
-      command.addAll(launcher, MemberJvm.COMMAND);
+  public void jvmOptions(String... options) {
+    if (program.remove(LAUNCHER)) {
+      program.addAll(MemberJvm.COMMAND);
     }
-    command.addAll(command.indexOf("-cp"), List.of(options));
+    program.addAll(program.indexOf("-cp"), List.of(options));
   }
 
-  /// Adds flags; before the start.
-  void flags(String... flags) {
-    command.addAll(List.of(flags));
+  /// Runs the member under a command such as `strace` or `prlimit`, from the next start.
+  public MemberProcess under(String... wrapper) {
+    this.wrapper = List.of(wrapper);
+    return this;
   }
 
+  public MemberSpec spec() {
+    return spec;
+  }
+
+  /// Starts it with the flags that its spec has now, and does not wait.
   public void start() throws IOException {
     process =
-        new ProcessBuilder(command)
+        new ProcessBuilder(Stream.of(wrapper, program, spec.flags()).flatMap(List::stream).toList())
             .redirectErrorStream(true)
             .redirectOutput(ProcessBuilder.Redirect.appendTo(log.toFile()))
             .start();
   }
 
   /// Waits until the member says that it is healthy.
-  void awaitHealthy(Duration limit) throws Exception {
+  public void awaitHealthy(Duration limit) throws Exception {
     long end = System.nanoTime() + limit.toNanos();
     while (System.nanoTime() < end) {
       if (!running()) {
@@ -85,34 +104,34 @@ public final class MemberProcess implements AutoCloseable {
     throw new AssertionError("the member is not healthy after " + limit + "; " + tail());
   }
 
-  boolean healthy() throws InterruptedException {
+  public boolean healthy() throws InterruptedException {
     try {
-      HttpRequest request =
-          HttpRequest.newBuilder(URI.create(clientUrl + "/health"))
-              .timeout(Duration.ofSeconds(8))
-              .build();
-      return HTTP.send(request, HttpResponse.BodyHandlers.ofString()).statusCode() == 200;
+      return send("/health").statusCode() == 200;
     } catch (IOException e) {
       return false;
     }
   }
 
   /// What `path` of its client port answers, whatever the status.
-  String get(String path) throws IOException, InterruptedException {
-    HttpRequest request =
-        HttpRequest.newBuilder(URI.create(clientUrl + path)).timeout(Duration.ofSeconds(8)).build();
-    return HTTP.send(request, HttpResponse.BodyHandlers.ofString()).body();
+  public String get(String path) throws IOException, InterruptedException {
+    return send(path).body();
+  }
+
+  private HttpResponse<String> send(String path) throws IOException, InterruptedException {
+    URI uri = URI.create(spec.probeUrl() + path);
+    HttpRequest request = HttpRequest.newBuilder(uri).timeout(Duration.ofSeconds(8)).build();
+    return Http.CLIENT.send(request, HttpResponse.BodyHandlers.ofString());
   }
 
   /// The id of its cluster as peers send it.
-  String clusterId() throws IOException {
+  public String clusterId() throws IOException {
     return logText().replaceFirst("(?s).*\"cluster-id\":\"([0-9a-f]+)\".*", "$1");
   }
 
   /// Waits until the process has ended by itself.
   ///
   /// @return exit status
-  int awaitExit(Duration limit) throws Exception {
+  public int awaitExit(Duration limit) throws Exception {
     if (!current().waitFor(limit.toMillis(), TimeUnit.MILLISECONDS)) {
       throw new AssertionError("the member did not end; " + tail());
     }
@@ -128,12 +147,12 @@ public final class MemberProcess implements AutoCloseable {
   }
 
   /// Most memory that it has taken so far.
-  long mostResidentMegabytes() throws IOException {
+  public long mostResidentMegabytes() throws IOException {
     return memory("VmHWM:");
   }
 
   /// What it takes now, to be printed.
-  String footprint() throws IOException {
+  public String footprint() throws IOException {
     try (Stream<Path> open = Files.list(Path.of("/proc/" + pid() + "/fd"))) {
       return memory("VmRSS:") + " MB, " + open.count() + " descriptors";
     }
@@ -165,10 +184,14 @@ public final class MemberProcess implements AutoCloseable {
   }
 
   /// SIGKILL, and waits until the process is gone.
-  public void kill() throws InterruptedException {
-    current().descendants().forEach(ProcessHandle::destroyForcibly);
-    current().destroyForcibly();
-    current().waitFor();
+  public void kill() {
+    List<ProcessHandle> children = current().descendants().toList();
+    children.forEach(ProcessHandle::destroyForcibly);
+    if (!wrapper.isEmpty() && !children.isEmpty()) {
+      // A wrapper such as faketime removes its files when its child has exited.
+      current().onExit().completeOnTimeout(current(), 5, TimeUnit.SECONDS).join();
+    }
+    current().destroyForcibly().onExit().join();
   }
 
   /// SIGTERM, and waits.
@@ -184,8 +207,8 @@ public final class MemberProcess implements AutoCloseable {
     return current().exitValue();
   }
 
-  String logText() throws IOException {
-    return Files.exists(log) ? Files.readString(log) : "";
+  public String logText() throws IOException {
+    return Files.exists(log) ? new String(Files.readAllBytes(log), UTF_8) : "";
   }
 
   private String tail() throws IOException {
@@ -201,7 +224,7 @@ public final class MemberProcess implements AutoCloseable {
   }
 
   @Override
-  public void close() throws InterruptedException {
+  public void close() {
     if (running()) {
       kill();
     }
