@@ -17,7 +17,7 @@ import (
 	"syscall"
 	"time"
 
-	"dev.etcdj/launch"
+	"dev.etcdj/testing/launch"
 	clientv3 "go.etcd.io/etcd/client/v3"
 )
 

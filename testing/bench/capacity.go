@@ -5,7 +5,7 @@ import (
 	"strings"
 	"time"
 
-	"dev.etcdj/bench/replay"
+	"dev.etcdj/testing/bench/replay"
 )
 
 // capacity is the result of one search on one cluster.

@@ -13,7 +13,7 @@ import (
 	"syscall"
 	"time"
 
-	"dev.etcdj/bench/corpus"
+	"dev.etcdj/testing/bench/corpus"
 	clientv3 "go.etcd.io/etcd/client/v3"
 )
 

@@ -13,8 +13,8 @@ import (
 	"syscall"
 	"time"
 
-	"dev.etcdj/bench/culprit"
-	"dev.etcdj/bench/replay"
+	"dev.etcdj/testing/bench/culprit"
+	"dev.etcdj/testing/bench/replay"
 )
 
 const (

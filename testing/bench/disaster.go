@@ -20,9 +20,9 @@ import (
 	"strings"
 	"time"
 
-	"dev.etcdj/bench/corpus"
-	"dev.etcdj/bench/replay"
-	"dev.etcdj/launch"
+	"dev.etcdj/testing/bench/corpus"
+	"dev.etcdj/testing/bench/replay"
+	"dev.etcdj/testing/launch"
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"go.uber.org/zap"

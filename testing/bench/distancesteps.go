@@ -12,7 +12,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"dev.etcdj/launch"
+	"dev.etcdj/testing/launch"
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 )

@@ -9,7 +9,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"dev.etcdj/launch"
+	"dev.etcdj/testing/launch"
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"go.uber.org/zap"
 )

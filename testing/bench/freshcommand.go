@@ -3,7 +3,7 @@ package main
 import (
 	"slices"
 
-	"dev.etcdj/bench/replay"
+	"dev.etcdj/testing/bench/replay"
 )
 
 // freshCommand plays the replay on clusters that have just started. The store is small, because a

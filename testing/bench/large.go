@@ -13,8 +13,8 @@ import (
 	"syscall"
 	"time"
 
-	"dev.etcdj/bench/corpus"
-	"dev.etcdj/bench/replay"
+	"dev.etcdj/testing/bench/corpus"
+	"dev.etcdj/testing/bench/replay"
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"go.uber.org/zap"

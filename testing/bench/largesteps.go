@@ -13,8 +13,8 @@ import (
 	"strings"
 	"time"
 
-	"dev.etcdj/bench/replay"
-	"dev.etcdj/launch"
+	"dev.etcdj/testing/bench/replay"
+	"dev.etcdj/testing/launch"
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	clientv3 "go.etcd.io/etcd/client/v3"

@@ -18,7 +18,7 @@ import (
 	"syscall"
 	"time"
 
-	"dev.etcdj/bench/neighbour"
+	"dev.etcdj/testing/bench/neighbour"
 )
 
 const (

@@ -8,8 +8,8 @@ import (
 	"slices"
 	"strings"
 
-	"dev.etcdj/bench/neighbour"
-	"dev.etcdj/bench/replay"
+	"dev.etcdj/testing/bench/neighbour"
+	"dev.etcdj/testing/bench/replay"
 )
 
 const (

@@ -10,8 +10,8 @@ import (
 	"syscall"
 	"time"
 
-	"dev.etcdj/bench/ordinary"
-	"dev.etcdj/bench/replay"
+	"dev.etcdj/testing/bench/ordinary"
+	"dev.etcdj/testing/bench/replay"
 )
 
 const (

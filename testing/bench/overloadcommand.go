@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"slices"
 
-	"dev.etcdj/bench/replay"
+	"dev.etcdj/testing/bench/replay"
 )
 
 // overloadCommand plays the replay alone on one warm cluster, at twice its capacity. The capacity is

@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"dev.etcdj/bench/replay"
+	"dev.etcdj/testing/bench/replay"
 )
 
 func TestOnlyTheNamedSectionIsReplaced(t *testing.T) {

@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"dev.etcdj/bench/replay"
+	"dev.etcdj/testing/bench/replay"
 )
 
 func itself(v float64) float64 { return v }

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"dev.etcdj/bench/replay"
+	"dev.etcdj/testing/bench/replay"
 )
 
 const (

@@ -12,7 +12,7 @@ import (
 	"syscall"
 	"time"
 
-	"dev.etcdj/bench/replay"
+	"dev.etcdj/testing/bench/replay"
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 )
 

@@ -12,8 +12,8 @@ import (
 	"strings"
 	"time"
 
-	"dev.etcdj/bench/corpus"
-	"dev.etcdj/bench/replay"
+	"dev.etcdj/testing/bench/corpus"
+	"dev.etcdj/testing/bench/replay"
 )
 
 // replayOptions are the command line of the Kubernetes replay.

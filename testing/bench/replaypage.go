@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"dev.etcdj/bench/replay"
+	"dev.etcdj/testing/bench/replay"
 )
 
 func (p played) failedRequests() int {

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"dev.etcdj/bench/replay"
+	"dev.etcdj/testing/bench/replay"
 )
 
 func (p played) cpuPerWrite() float64 {

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"dev.etcdj/bench/replay"
+	"dev.etcdj/testing/bench/replay"
 )
 
 // replayTable is the full output for the terminal. It has a column for each side and for each pair of sides.

@@ -15,7 +15,7 @@ import (
 	"syscall"
 	"time"
 
-	"dev.etcdj/launch"
+	"dev.etcdj/testing/launch"
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/backoff"

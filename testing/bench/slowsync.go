@@ -7,7 +7,7 @@ import (
 	"time"
 	"unsafe"
 
-	"dev.etcdj/launch"
+	"dev.etcdj/testing/launch"
 	"golang.org/x/sys/unix"
 )
 

@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"dev.etcdj/launch"
+	"dev.etcdj/testing/launch"
 )
 
 func TestBothKindsOfSyncAreDelayedAndSucceed(t *testing.T) {

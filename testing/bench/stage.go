@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"time"
 
-	"dev.etcdj/bench/replay"
+	"dev.etcdj/testing/bench/replay"
 	clientv3 "go.etcd.io/etcd/client/v3"
 )
 

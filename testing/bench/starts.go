@@ -9,8 +9,8 @@ import (
 	"syscall"
 	"time"
 
-	"dev.etcdj/bench/replay"
-	"dev.etcdj/launch"
+	"dev.etcdj/testing/bench/replay"
+	"dev.etcdj/testing/launch"
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"golang.org/x/sync/errgroup"
 	"google.golang.org/grpc"

@@ -10,8 +10,8 @@ import (
 	"slices"
 	"strings"
 
-	"dev.etcdj/bench/replay"
-	"dev.etcdj/bench/swap"
+	"dev.etcdj/testing/bench/replay"
+	"dev.etcdj/testing/bench/swap"
 )
 
 // swapCommand swaps the members of real etcd clusters for etcd-j and back. It does not judge speed.

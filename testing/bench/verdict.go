@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"slices"
 
-	"dev.etcdj/bench/replay"
+	"dev.etcdj/testing/bench/replay"
 )
 
 // rounds are the results of one setting. A condition holds only if it holds in each of them.

@@ -6,8 +6,8 @@ import (
 	"testing"
 	"time"
 
-	"dev.etcdj/bench/neighbour"
-	"dev.etcdj/bench/replay"
+	"dev.etcdj/testing/bench/neighbour"
+	"dev.etcdj/testing/bench/replay"
 )
 
 // Each case spoils one thing in the last of three good rounds, and exactly that check must fail.

@@ -10,7 +10,7 @@ import (
 	"fmt"
 	"strings"
 
-	"dev.etcdj/bench/corpus"
+	"dev.etcdj/testing/bench/corpus"
 )
 
 // Scene is the member in which culprits are planted.

@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"dev.etcdj/bench/corpus"
+	"dev.etcdj/testing/bench/corpus"
 )
 
 func TestSizes(t *testing.T) {

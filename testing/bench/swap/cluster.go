@@ -17,8 +17,8 @@ import (
 	"syscall"
 	"time"
 
-	"dev.etcdj/bench/replay"
-	"dev.etcdj/launch"
+	"dev.etcdj/testing/bench/replay"
+	"dev.etcdj/testing/launch"
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"go.uber.org/zap"
 	"google.golang.org/grpc"

@@ -11,7 +11,7 @@ import (
 	"sync"
 	"time"
 
-	"dev.etcdj/launch"
+	"dev.etcdj/testing/launch"
 )
 
 // apiServer is a real kube-apiserver that stores in the cluster. It is never restarted.

@@ -19,9 +19,9 @@ import (
 	"syscall"
 	"time"
 
-	"dev.etcdj/bench/corpus"
-	"dev.etcdj/bench/replay"
-	"dev.etcdj/launch"
+	"dev.etcdj/testing/bench/corpus"
+	"dev.etcdj/testing/bench/replay"
+	"dev.etcdj/testing/launch"
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	"golang.org/x/sync/errgroup"
 )

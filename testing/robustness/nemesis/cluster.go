@@ -17,8 +17,8 @@ import (
 	"syscall"
 	"time"
 
-	"dev.etcdj/launch"
-	"dev.etcdj/nemesis/check"
+	"dev.etcdj/testing/launch"
+	"dev.etcdj/testing/robustness/nemesis/check"
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"go.uber.org/zap"
 	"google.golang.org/grpc"

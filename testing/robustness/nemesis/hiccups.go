@@ -13,8 +13,8 @@ import (
 	"syscall"
 	"time"
 
-	"dev.etcdj/nemesis/check"
-	"dev.etcdj/nemesis/hiccup"
+	"dev.etcdj/testing/robustness/nemesis/check"
+	"dev.etcdj/testing/robustness/nemesis/hiccup"
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"golang.org/x/sync/errgroup"
 )

@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	"dev.etcdj/nemesis/service"
+	"dev.etcdj/testing/robustness/nemesis/service"
 )
 
 // passingStall is the start of a stall that the service check does not count. A member keeps its watches

@@ -11,7 +11,7 @@ import (
 	"slices"
 	"strings"
 
-	"dev.etcdj/nemesis/check"
+	"dev.etcdj/testing/robustness/nemesis/check"
 )
 
 var (

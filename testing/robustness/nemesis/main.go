@@ -14,7 +14,7 @@ import (
 	"strings"
 	"time"
 
-	"dev.etcdj/nemesis/planted"
+	"dev.etcdj/testing/robustness/nemesis/planted"
 )
 
 // options are the command line.

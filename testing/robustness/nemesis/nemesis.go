@@ -8,8 +8,8 @@ import (
 	"sync"
 	"time"
 
-	"dev.etcdj/nemesis/history"
-	"dev.etcdj/nemesis/service"
+	"dev.etcdj/testing/robustness/nemesis/history"
+	"dev.etcdj/testing/robustness/nemesis/service"
 )
 
 // Each fault begins burstLead into a burst of write-once keys, so it meets writes at every stage. That

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"dev.etcdj/nemesis/service"
+	"dev.etcdj/testing/robustness/nemesis/service"
 )
 
 // The actions of a filter's rules.

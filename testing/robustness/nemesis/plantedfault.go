@@ -7,9 +7,9 @@ import (
 	"strings"
 	"time"
 
-	"dev.etcdj/nemesis/check"
-	"dev.etcdj/nemesis/history"
-	"dev.etcdj/nemesis/planted"
+	"dev.etcdj/testing/robustness/nemesis/check"
+	"dev.etcdj/testing/robustness/nemesis/history"
+	"dev.etcdj/testing/robustness/nemesis/planted"
 )
 
 const (

@@ -14,10 +14,10 @@ import (
 	"syscall"
 	"time"
 
-	"dev.etcdj/nemesis/check"
-	"dev.etcdj/nemesis/controlplane"
-	"dev.etcdj/nemesis/history"
-	"dev.etcdj/nemesis/service"
+	"dev.etcdj/testing/robustness/nemesis/check"
+	"dev.etcdj/testing/robustness/nemesis/controlplane"
+	"dev.etcdj/testing/robustness/nemesis/history"
+	"dev.etcdj/testing/robustness/nemesis/service"
 	clientv3 "go.etcd.io/etcd/client/v3"
 )
 

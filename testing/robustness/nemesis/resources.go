@@ -14,7 +14,7 @@ import (
 	"syscall"
 	"time"
 
-	"dev.etcdj/nemesis/check"
+	"dev.etcdj/testing/robustness/nemesis/check"
 )
 
 // The resources of a member, as positions in a usage.

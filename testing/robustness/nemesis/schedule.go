@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"dev.etcdj/nemesis/service"
+	"dev.etcdj/testing/robustness/nemesis/service"
 )
 
 // The kinds of fault, as --faults names them.

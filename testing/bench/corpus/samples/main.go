@@ -12,7 +12,7 @@ import (
 	"os"
 	"path/filepath"
 
-	"dev.etcdj/bench/corpus"
+	"dev.etcdj/testing/bench/corpus"
 )
 
 func main() {

@@ -9,7 +9,7 @@ import (
 	"path/filepath"
 	"strings"
 
-	"dev.etcdj/launch"
+	"dev.etcdj/testing/launch"
 )
 
 const (

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"dev.etcdj/nemesis/check"
+	"dev.etcdj/testing/robustness/nemesis/check"
 )
 
 // checkLeases checks that the keys of a lease vanish together, not early, and in the end. A watcher

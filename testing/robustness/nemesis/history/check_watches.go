@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"dev.etcdj/nemesis/check"
+	"dev.etcdj/testing/robustness/nemesis/check"
 )
 
 // checkWatches checks that each watcher received exactly the changelog. checkNoLostWrite and

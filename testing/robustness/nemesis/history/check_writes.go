@@ -5,7 +5,7 @@ import (
 	"strings"
 	"time"
 
-	"dev.etcdj/nemesis/check"
+	"dev.etcdj/testing/robustness/nemesis/check"
 )
 
 // checkNoLostWrite finds each acknowledged write in the changelog at its revision, and checks that

@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"dev.etcdj/nemesis/check"
+	"dev.etcdj/testing/robustness/nemesis/check"
 )
 
 // store serves operations one after another, and sends each change to two watchers.

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"dev.etcdj/nemesis/check"
+	"dev.etcdj/testing/robustness/nemesis/check"
 )
 
 // The names of the results.

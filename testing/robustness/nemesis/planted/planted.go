@@ -11,7 +11,7 @@ import (
 	"path/filepath"
 	"strings"
 
-	"dev.etcdj/nemesis/history"
+	"dev.etcdj/testing/robustness/nemesis/history"
 )
 
 // Fault is an edit of the product, and the check that must find it.

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"dev.etcdj/nemesis/check"
+	"dev.etcdj/testing/robustness/nemesis/check"
 )
 
 // Harm is the most that a fault of one member may do to clients. Each value includes those before it.

@@ -1,3 +1,0 @@
-module dev.etcdj/launch
-
-go 1.26.0
