@@ -145,7 +145,7 @@ func (d *disaster) startStore() (stop func(), err error) {
 		return nil, err
 	}
 	stop = func() {
-		d.proxy.close()
+		d.proxy.Close()
 		launch.Kill(server)
 	}
 	if err := await("the S3 server starts", func() bool {
@@ -166,7 +166,7 @@ func (d *disaster) backupFlags() (flags []string, err error) {
 	if err := os.WriteFile(keyFile, []byte(hex.EncodeToString(key)), 0o600); err != nil {
 		return nil, err
 	}
-	url, endpoint := "s3://backups/etcd", "http://"+d.proxy.listener.Addr().String()
+	url, endpoint := "s3://backups/etcd", "http://"+d.proxy.Addr()
 	pod := struct{ Command []string }{[]string{"--backup-url=" + url, "--backup-s3-endpoint=" + endpoint, "--backup-encryption-key-file="}}
 	source := "this test, because helm is not on the PATH"
 	if _, err := exec.LookPath("helm"); err == nil {

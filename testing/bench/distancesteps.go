@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"dev.etcdj/testing/launch"
+	"dev.etcdj/testing/link"
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 )
@@ -47,7 +48,7 @@ type distantCluster struct {
 	failures    // since the last turn
 	bench       *Bench
 	learner     *Member // in the cluster only during its step
-	clientDelay linkDelay
+	clientDelay link.Delay
 	// The first of toLeader is for maintenance, and the others are for the writers.
 	toLeader, toFollower connections
 }
@@ -72,12 +73,12 @@ func (c *distantCluster) connect(count int, endpoint string) (connections, error
 	if c.clientRoundTrip == 0 {
 		return connect(count, endpoint)
 	}
-	proxy, err := startDelayProxy("127.0.0.1:0", endpoint, &c.clientDelay)
+	proxy, err := c.clientDelay.Relay("127.0.0.1:0", endpoint)
 	if err != nil {
 		return nil, err
 	}
 	c.bench.Cluster.proxies = append(c.bench.Cluster.proxies, proxy)
-	return connect(count, proxy.Addr().String())
+	return connect(count, proxy.Addr())
 }
 
 // warm fills the store and runs the code of the steps once. Its failed puts count in the first turn.
@@ -92,7 +93,7 @@ func (c *distantCluster) warm() error {
 	const mediumBytes = 10_000
 	medium := (c.storeMB*1_000_000 - c.largePuts()*largePutBytes) / mediumBytes
 	c.merge(c.toFollower.send(medium, 600, putsBelow("/medium/", medium, mediumBytes)).failures)
-	defer c.clientDelay.set(c.clientRoundTrip)
+	defer c.clientDelay.Set(c.clientRoundTrip)
 	return errors.Join(failure(c.saveSnapshot(ctx)), failure(c.defragment(ctx)), failure(c.putLarge(ctx)))
 }
 
@@ -100,7 +101,7 @@ func (c *distantCluster) turn() (turn distanceTurn, err error) {
 	cluster := c.bench.Cluster
 	turn.seconds = map[distanceKey]float64{}
 	for _, millis := range c.roundTrips {
-		cluster.peerDelay.set(time.Duration(millis) * time.Millisecond)
+		cluster.peerDelay.Set(time.Duration(millis) * time.Millisecond)
 		if err := cluster.cacheStores(); err != nil {
 			return turn, err
 		}

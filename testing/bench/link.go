@@ -3,10 +3,11 @@ package main
 import (
 	"flag"
 	"fmt"
-	"io"
 	"slices"
 	"strings"
 	"time"
+
+	"dev.etcdj/testing/link"
 )
 
 // A site's hosts file resolves the names of its own members to nearAddress, where they listen, and those of the
@@ -16,8 +17,8 @@ const (
 	farAddress  = "127.0.2.1"
 )
 
-func startLink(port int, delay *linkDelay) (io.Closer, error) {
-	return startDelayProxy(fmt.Sprint(farAddress, ":", port), fmt.Sprint(nearAddress, ":", port), delay)
+func startLink(port int, delay *link.Delay) (*link.Relay, error) {
+	return delay.Relay(fmt.Sprint(farAddress, ":", port), fmt.Sprint(nearAddress, ":", port))
 }
 
 // withJavaOption adds an option to those that the environment gives the launcher.
@@ -41,8 +42,8 @@ func linkCommand(args []string) error {
 	if err != nil {
 		return err
 	}
-	var delay linkDelay
-	delay.set(*roundTrip)
+	var delay link.Delay
+	delay.Set(*roundTrip)
 	for _, port := range ports {
 		if _, err := startLink(port, &delay); err != nil {
 			return err

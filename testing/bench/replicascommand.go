@@ -122,11 +122,11 @@ func (c *twoSites) addAt(site, other string, port int) (*Member, error) {
 	m := c.add(launch.Member{Name: name, DataDir: filepath.Join(c.Dir, name),
 		ClientURL: fmt.Sprintf("http://%s:%d", nearAddress, port), PeerURL: fmt.Sprintf("http://site-%s:%d", site, port+1)})
 	m.proxiedURL, m.hostsFile = fmt.Sprintf("http://%s:%d", nearAddress, port+1), filepath.Join(c.Dir, "hosts-"+site)
-	link, err := startLink(port+1, &c.peerDelay)
+	proxy, err := startLink(port+1, &c.peerDelay)
 	if err != nil {
 		return nil, err
 	}
-	c.proxies = append(c.proxies, link)
+	c.proxies = append(c.proxies, proxy)
 	hosts := fmt.Sprintf("%s localhost site-%s\n%s site-%s\n", nearAddress, site, farAddress, other)
 	return m, os.WriteFile(m.hostsFile, []byte(hosts), 0o644)
 }
@@ -193,7 +193,7 @@ func (o *replicasOptions) medianPut(condition replicaCondition) (float64, error)
 	c, put := condition.sites, putsBelow("/small/", 1000, valueBytes)
 	var err error
 	if condition.far {
-		c.peerDelay.set(o.roundTrip)
+		c.peerDelay.Set(o.roundTrip)
 	}
 	if condition.isPaused {
 		err = c.fourth.process.Signal(syscall.SIGSTOP)
@@ -203,7 +203,7 @@ func (o *replicasOptions) medianPut(condition replicaCondition) (float64, error)
 		defer func(sent time.Time) { millis = append(millis, inMillis(time.Since(sent))) }(time.Now())
 		return put(ctx, client, n)
 	}).failures)
-	c.peerDelay.set(0)
+	c.peerDelay.Set(0)
 	if condition.isPaused {
 		err = errors.Join(err, c.fourth.process.Signal(syscall.SIGCONT))
 	}

@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"dev.etcdj/testing/launch"
+	"dev.etcdj/testing/link"
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/backoff"
@@ -50,8 +51,8 @@ type Cluster struct {
 	Keep      bool // leave the data when stopped, to look at
 	Members   []*Member
 	Startup   time.Duration // until all members were healthy
-	proxies   []io.Closer
-	peerDelay linkDelay // of the proxies
+	proxies   []*link.Relay
+	peerDelay link.Delay // of the proxies
 }
 
 // Member is one server process.
@@ -86,7 +87,7 @@ func StartCluster(side Side, members, basePort int, dir string) (*Cluster, error
 		return nil, err
 	}
 	c := &Cluster{Side: side, Dir: dir}
-	c.peerDelay.set(side.PeerRoundTrip)
+	c.peerDelay.Set(side.PeerRoundTrip)
 	peerScheme := "http"
 	if side.PKI != nil {
 		peerScheme = "https"
@@ -123,7 +124,7 @@ func StartCluster(side Side, members, basePort int, dir string) (*Cluster, error
 func (m *Member) listenBehindProxy(port int) error {
 	scheme, address, _ := strings.Cut(m.PeerURL, "://")
 	target := fmt.Sprintf("127.0.0.1:%d", port)
-	proxy, err := startDelayProxy(address, target, &m.cluster.peerDelay)
+	proxy, err := m.cluster.peerDelay.Relay(address, target)
 	if err == nil {
 		m.cluster.proxies, m.proxiedURL = append(m.cluster.proxies, proxy), scheme+"://"+target
 	}

@@ -2,10 +2,12 @@ package main
 
 import (
 	"bytes"
+	"errors"
 	"net"
-	"sync"
 	"sync/atomic"
 	"time"
+
+	"dev.etcdj/testing/link"
 )
 
 // storeFault is what a storeProxy does to the traffic.
@@ -21,14 +23,11 @@ const (
 
 // storeProxy is a TCP proxy in front of the S3 server.
 type storeProxy struct {
-	listener net.Listener
-	target   string
-	fault    atomic.Int32
-	uploads  atomic.Int64
-	broken   atomic.Int64 // uploads that uploadsFail has broken off
-
-	mu   sync.Mutex
-	open map[net.Conn]bool
+	*link.Relay
+	target  string
+	fault   atomic.Int32
+	uploads atomic.Int64
+	broken  atomic.Int64 // uploads that uploadsFail has broken off
 }
 
 func startStoreProxy(address, target string) (*storeProxy, error) {
@@ -36,60 +35,35 @@ func startStoreProxy(address, target string) (*storeProxy, error) {
 	if err != nil {
 		return nil, err
 	}
-	p := &storeProxy{listener: listener, target: target, open: map[net.Conn]bool{}}
-	go func() {
-		for {
-			client, err := listener.Accept()
-			if err != nil {
-				return
-			}
-			go p.serve(client)
-		}
-	}()
+	p := &storeProxy{target: target}
+	p.Relay = link.Serve(listener, p.dial)
 	return p, nil
 }
 
 // set changes the fault and closes all connections.
 func (p *storeProxy) set(fault storeFault) {
 	p.fault.Store(int32(fault))
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	for conn := range p.open {
-		conn.Close()
-	}
-	clear(p.open)
+	p.Drop()
 }
 
 func (p *storeProxy) is(fault storeFault) bool { return storeFault(p.fault.Load()) == fault }
 
-func (p *storeProxy) serve(client net.Conn) {
-	defer client.Close()
-	p.mu.Lock()
-	p.open[client] = true
-	p.mu.Unlock()
+func (p *storeProxy) dial() (link.Route, error) {
 	if p.is(storeDown) {
-		return
+		return link.Route{}, errors.New("the store is down")
 	}
-	server, err := net.Dial("tcp", p.target)
-	if err != nil {
-		return
-	}
-	defer server.Close()
 	var dropResponse, awaitsResponse atomic.Bool
-	go func() {
-		defer client.Close()
-		forward(client, server, func(chunk []byte) ([]byte, bool) {
-			if awaitsResponse.Swap(false) && p.is(storeSlow) {
-				time.Sleep(200 * time.Millisecond)
-			}
-			if dropResponse.Load() {
-				return nil, false
-			}
-			return chunk, true
-		})
-	}()
+	down := filtered(func(chunk []byte) ([]byte, bool) {
+		if awaitsResponse.Swap(false) && p.is(storeSlow) {
+			time.Sleep(200 * time.Millisecond)
+		}
+		if dropResponse.Load() {
+			return nil, false
+		}
+		return chunk, true
+	})
 	cutBody := false
-	forward(server, client, func(chunk []byte) ([]byte, bool) {
+	up := filtered(func(chunk []byte) ([]byte, bool) {
 		awaitsResponse.Store(true)
 		body := 0
 		if p.is(uploadsFail) && bytes.HasPrefix(chunk, []byte("PUT /")) && p.uploads.Add(1)%3 == 0 {
@@ -107,24 +81,23 @@ func (p *storeProxy) serve(client net.Conn) {
 		}
 		return chunk, true
 	})
+	server, err := net.Dial("tcp", p.target)
+	return link.Route{Server: server, Up: up, Down: down}, err
 }
 
-// forward copies what filter makes of each chunk, until a side closes or filter returns false.
-func forward(to, from net.Conn, filter func(chunk []byte) (passed []byte, goOn bool)) {
-	buffer := make([]byte, 64<<10)
-	for {
-		n, err := from.Read(buffer)
-		if err != nil {
-			return
-		}
-		passed, goOn := filter(buffer[:n])
-		if _, err := to.Write(passed); err != nil || !goOn {
-			return
+// filtered passes what filter makes of each chunk, until a side closes or filter returns false.
+func filtered(filter func(chunk []byte) (passed []byte, goOn bool)) link.Pipe {
+	return func(to, from net.Conn) {
+		buffer := make([]byte, 64<<10)
+		for {
+			n, err := from.Read(buffer)
+			if err != nil {
+				return
+			}
+			passed, goOn := filter(buffer[:n])
+			if _, err := to.Write(passed); err != nil || !goOn {
+				return
+			}
 		}
 	}
-}
-
-func (p *storeProxy) close() {
-	p.listener.Close()
-	p.set(storeDown)
 }

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 
+	"dev.etcdj/testing/link"
 	"go.etcd.io/etcd/api/v3/authpb"
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/server/v3/etcdserver/api/v3election/v3electionpb"
@@ -25,7 +26,7 @@ func kvBurst(d *dice) func(*run) {
 	clientCount := d.number("clients", 1, 50)
 	prevKV := d.option("prev_kv")
 	return func(r *run) {
-		c := r.clients(clientCount, unlimited)
+		c := r.clients(clientCount, link.Unlimited)
 		page := func(n int) *pb.RangeRequest {
 			return &pb.RangeRequest{Key: items.key(n), RangeEnd: items.key(n + 300), Limit: 200}
 		}
@@ -114,7 +115,7 @@ func otherBurst(d *dice) func(*run) {
 	keys := d.number("keys", 1000, 10_000)
 	clientCount := d.number("clients", 1, 50)
 	return func(r *run) {
-		c := r.clients(clientCount, unlimited)
+		c := r.clients(clientCount, link.Unlimited)
 		r.fill(keys, 200, 0)
 		r.maintenanceBursts(c, count, scans)
 		r.unordered()

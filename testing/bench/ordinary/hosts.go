@@ -78,7 +78,7 @@ func (r *run) disturb() (finish func() error) {
 	step := len(r.result)
 	resume := func() {}
 	if r.hosts.pause > 0 && step%pauseEvery == r.hosts.firstPause {
-		resume = r.link.gate.pause()
+		resume = r.link.Gate.Pause()
 		time.AfterFunc(r.hosts.pause, resume)
 	}
 	compacted := func() error { return nil }

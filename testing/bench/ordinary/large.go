@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"time"
 
+	"dev.etcdj/testing/link"
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"google.golang.org/protobuf/proto"
 )
@@ -15,7 +16,7 @@ func largeValues(d *dice) func(*run) {
 	prevKV := d.option("prev_kv")
 	fragment := d.option("fragment")
 	return func(r *run) {
-		c := r.clients(count, unlimited)
+		c := r.clients(count, link.Unlimited)
 		events := r.watchItems("a watcher", 3*count, &pb.WatchCreateRequest{PrevKv: prevKV, Fragment: fragment})
 		r.unordered()
 		for version, name := range []string{"puts", "overwrites"} {
@@ -95,7 +96,7 @@ func followerAway(d *dice) func(*run) {
 	kill := d.option("killed")
 	return func(r *run) {
 		const writers = 8
-		c := r.clients(writers, unlimited)
+		c := r.clients(writers, link.Unlimited)
 		follower := r.Endpoints[1]
 		bringBack := r.TakeAway(follower, kill)
 		r.unordered()
@@ -112,7 +113,7 @@ func followerAway(d *dice) func(*run) {
 			r.noteText("the number of snapshots", fmt.Sprint(snapshots))
 			return err
 		})
-		reader := r.connect(r.transport, follower, unlimited)
+		reader := r.connect(r.transport, follower, link.Unlimited)
 		const pageKeys = 20
 		r.requests("pages from the follower", count/pageKeys+1, 1, func(n int) (proto.Message, error) {
 			return reader.Range(r.ctx, &pb.RangeRequest{Key: items.key(n * pageKeys), RangeEnd: items.end(), Limit: pageKeys})

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"time"
 
+	"dev.etcdj/testing/link"
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"google.golang.org/protobuf/proto"
 )
@@ -17,7 +18,7 @@ func manyWatchers(d *dice) func(*run) {
 	valueBytes := d.number("B values", 16, 1000)
 	ranges := d.option("ranges")
 	return func(r *run) {
-		c := r.clients(clientCount, unlimited)
+		c := r.clients(clientCount, link.Unlimited)
 		from := func(revision int64) func(int) *watcher {
 			return func(n int) *watcher {
 				w := keyWatcher(items.key(n%keys), 1)
@@ -82,7 +83,7 @@ func manyLeases(d *dice) func(*run) {
 	inFlight := d.size("in flight", 100, d.byTransport(4000, 1000, 1000))
 	clientCount := d.number("clients", 1, 50)
 	return func(r *run) {
-		c := r.clients(clientCount, unlimited)
+		c := r.clients(clientCount, link.Unlimited)
 		r.grant(c, count, inFlight, longTTL)
 		r.fill(count, 100, count)
 		events := r.watchItems("a watcher", count, &pb.WatchCreateRequest{PrevKv: true})
@@ -113,7 +114,7 @@ func manyConnections(d *dice) func(*run) {
 	return func(r *run) {
 		var c clients
 		r.step("connect", func() error {
-			c = r.clients(count, unlimited)
+			c = r.clients(count, link.Unlimited)
 			return nil
 		})
 		r.grant(c, count, count, longTTL)
@@ -148,7 +149,7 @@ func drawDeletion(d *dice) deletion {
 const partKeys = 5000
 
 func (d deletion) watch(r *run) (await func() error) {
-	c := r.clients(d.clients, unlimited)
+	c := r.clients(d.clients, link.Unlimited)
 	single := r.watch("the key watchers", c, d.keyWatchers, func(n int) *watcher {
 		w := keyWatcher(items.key(n*(d.keys/d.keyWatchers)), 1)
 		w.request.PrevKv = d.prevKV
@@ -168,7 +169,7 @@ func prefixDelete(d *dice) func(*run) {
 		r.fill(deletion.keys, deletion.valueBytes, 0)
 		events := deletion.watch(r)
 		r.step("the delete and its events", func() error {
-			response, err := r.connect(r.transport, r.Endpoints[0], unlimited).DeleteRange(r.ctx, &pb.DeleteRangeRequest{Key: []byte(items), RangeEnd: items.end()})
+			response, err := r.connect(r.transport, r.Endpoints[0], link.Unlimited).DeleteRange(r.ctx, &pb.DeleteRangeRequest{Key: []byte(items), RangeEnd: items.end()})
 			if err := r.noteLongWrite(response, err); err != nil {
 				return err
 			}
@@ -187,7 +188,7 @@ func expiry(d *dice) func(*run) {
 		r.grant(clients{r.control}, leases, leases, shortTTL)
 		holding, release := context.WithCancel(r.ctx)
 		go func() {
-			holder := r.connectBy(link{}, overGRPC, r.Endpoints[0])
+			holder := r.connectBy(link.Link{}, overGRPC, r.Endpoints[0])
 			for ; holding.Err() == nil; time.Sleep(500 * time.Millisecond) {
 				if err := r.keepAlive(holder, 0, 1, leases, func(*pb.LeaseKeepAliveResponse) {}); err != nil {
 					r.fail(fmt.Errorf("keepalive: %w", err))

@@ -8,6 +8,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"dev.etcdj/testing/link"
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"google.golang.org/protobuf/proto"
@@ -23,13 +24,13 @@ func (r *run) putInOrder(name string, p prefix, count, valueBytes int) {
 }
 
 // pausable returns clients that share a gate of their own.
-func (r *run) pausable(over transport, count int) (all clients, g *gate) {
+func (r *run) pausable(over transport, count int) (all clients, g *link.Gate) {
 	l := r.link
-	l.gate = &gate{}
+	l.Gate = &link.Gate{}
 	for range count {
 		all = append(all, r.connectBy(l, over, r.Endpoints[0]))
 	}
-	return all, l.gate
+	return all, l.Gate
 }
 
 // pausedWatchers are due fewer than the 128 responses that etcd queues for a stream, so no compaction may cancel them.
@@ -42,7 +43,7 @@ func pausedWatchers(d *dice) func(*run) {
 	return func(r *run) {
 		c, gate := r.pausable(r.transport, count)
 		await := r.watch("the watchers", c, count, func(int) *watcher { return items.watcher(events+1, &pb.WatchCreateRequest{}) })
-		resume, began := gate.pause(), time.Now()
+		resume, began := gate.Pause(), time.Now()
 		r.putInOrder("their keys", items, events, valueBytes)
 		r.putInOrder("other keys", others, otherPuts, 100_000)
 		time.Sleep(pause - time.Since(began))
@@ -62,7 +63,7 @@ func frozenWatchers(d *dice) func(*run) {
 		c, gate := r.pausable(r.transport, count)
 		frozen := r.watch("the watchers", c, count, func(int) *watcher { return keyWatcher(others.key(0), 1) })
 		healthy := r.watchItems("a healthy watcher", healthyEvents, &pb.WatchCreateRequest{})
-		resume := gate.pause()
+		resume := gate.Pause()
 		r.putInOrder("the frozen watchers' key", others, 1, valueBytes)
 		time.Sleep(headStart)
 		r.putInOrder("other keys", items, healthyEvents, 20_000)
@@ -81,7 +82,7 @@ func distantClient(d *dice) func(*run) {
 	valueBytes := 1000 * d.number("KB values", 70, 300)
 	d.drawn = append(d.drawn, fmt.Sprint(distantRoundTrip.Milliseconds(), " ms to clients"))
 	return func(r *run) {
-		c := r.connectBy(link{roundTrip: distantRoundTrip}, r.transport, r.Endpoints[0])
+		c := r.connectBy(link.Link{RoundTrip: distantRoundTrip}, r.transport, r.Endpoints[0])
 		repeat := func(name string, send request) {
 			var times []time.Duration
 			r.requests(name, 8, 1, func(n int) (proto.Message, error) {
@@ -106,7 +107,7 @@ func slowUploads(d *dice) func(*run) {
 	slowFor := time.Duration(d.size("s", 3, 40)) * time.Second
 	return func(r *run) {
 		l := r.link
-		l.upMbits, l.slowUntil = mbits, time.Now().Add(slowFor)
+		l.UpMbits, l.SlowUntil = mbits, time.Now().Add(slowFor)
 		c := r.connectBy(l, r.transport, r.Endpoints[0])
 		r.unordered()
 		r.burst("the uploads", count, func(n int) (proto.Message, error) {
@@ -129,10 +130,10 @@ func renewals(d *dice) func(*run) {
 		var lost atomic.Int64
 		register := func(i int) error {
 			endpoint := r.Endpoints[i%len(r.Endpoints)]
-			c := r.connect(r.transport, endpoint, unlimited)
+			c := r.connect(r.transport, endpoint, link.Unlimited)
 			renewer := c
 			if r.transport != overGRPC {
-				renewer = r.connect(overGRPC, endpoint, unlimited)
+				renewer = r.connect(overGRPC, endpoint, link.Unlimited)
 			}
 			lessor := clientv3.NewLeaseFromLeaseClient(renewer, clientv3.NewCtxClient(r.ctx), ttl*time.Second)
 			context.AfterFunc(r.ctx, func() { lessor.Close() })

@@ -15,6 +15,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"dev.etcdj/testing/link"
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	clientv3 "go.etcd.io/etcd/client/v3"
@@ -99,7 +100,7 @@ type run struct {
 	fail      context.CancelCauseFunc
 	transport transport
 	hosts     Hosts
-	link      link // of the clients
+	link      link.Link // of the clients
 	// control uses gRPC on a plain link, for the fills and for reading the revision.
 	control           *client
 	reference, result Result
@@ -117,13 +118,13 @@ type run struct {
 // Run runs the work. With a reference, it gives up a step after twice the time that is allowed.
 func (w Work) Run(cluster Cluster, reference Result) (Result, error) {
 	r := &run{Cluster: cluster, transport: w.dice.transport, reference: reference,
-		hosts: w.Hosts, link: link{roundTrip: w.clientRoundTrip}, firstRevision: 1, untimed: w.untimed}
+		hosts: w.Hosts, link: link.Link{RoundTrip: w.clientRoundTrip}, firstRevision: 1, untimed: w.untimed}
 	r.ctx, r.fail = context.WithCancelCause(context.Background())
 	defer r.fail(nil)
 	r.lastOrdered.Store(math.MaxInt64)
-	r.control = r.connectBy(link{}, overGRPC, r.Endpoints[0])
+	r.control = r.connectBy(link.Link{}, overGRPC, r.Endpoints[0])
 	if w.pause > 0 {
-		r.link.gate = &gate{}
+		r.link.Gate = &link.Gate{}
 	}
 	if w.compactions {
 		r.writeHistory()

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 
+	"dev.etcdj/testing/link"
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"google.golang.org/protobuf/proto"
@@ -60,21 +61,21 @@ const (
 type shapeRun struct {
 	*run
 	clients clients
-	gate    *gate
+	gate    *link.Gate
 	// catchUps repeat the watches of the past.
 	catchUps []func(when string)
 }
 
 func newShapeRun(r *run) *shapeRun {
-	s := &shapeRun{run: r, gate: &gate{}}
+	s := &shapeRun{run: r, gate: &link.Gate{}}
 	s.connectAll()
 	return s
 }
 
 func (s *shapeRun) connectAll() {
-	s.control, s.clients = s.connectBy(link{}, overGRPC, s.Endpoints[0]), nil
+	s.control, s.clients = s.connectBy(link.Link{}, overGRPC, s.Endpoints[0]), nil
 	for _, over := range allTransports {
-		s.clients = append(s.clients, s.connectBy(link{gate: s.gate, tapped: true}, over, s.Endpoints[0]))
+		s.clients = append(s.clients, s.open(link.Link{Gate: s.gate}, over, s.Endpoints[0], true))
 	}
 }
 
@@ -139,7 +140,7 @@ func (s *shapeRun) live(name string, w *watcher, write func() error) {
 // paused is for a watcher whose client reads nothing until the writes are done.
 func (s *shapeRun) paused(name string, w *watcher, write func() error) {
 	s.watchDuring("a paused watcher of "+name, w, func() error {
-		defer s.gate.pause()()
+		defer s.gate.Pause()()
 		return write()
 	})
 }

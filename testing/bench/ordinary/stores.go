@@ -6,6 +6,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"dev.etcdj/testing/link"
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"google.golang.org/protobuf/proto"
 )
@@ -17,7 +18,7 @@ func manyVersions(d *dice) func(*run) {
 	valueBytes := d.number("B values", 16, 500)
 	return func(r *run) {
 		const inFlight, reads, watched = 500, 500, 1000
-		c, txn := r.clients(10, unlimited), items.putAll(keys, valueBytes)
+		c, txn := r.clients(10, link.Unlimited), items.putAll(keys, valueBytes)
 		write := func(count int) error {
 			return each(count, inFlight, func(n int) error {
 				_, err := c.of(n).Txn(r.ctx, txn)
@@ -56,7 +57,7 @@ func largeStore(d *dice) func(*run) {
 		}
 		paused, gate := r.pausable(overGRPC, listers)
 		r.burst("the listers connect", listers, func(n int) (proto.Message, error) { return paused.of(n).Range(r.ctx, part(n, listers, 1)) })
-		resume := gate.pause()
+		resume := gate.Pause()
 		lists := make([]proto.Message, listers)
 		listed := inBackground(func() error {
 			return each(listers, listers, func(n int) (err error) {
@@ -70,7 +71,7 @@ func largeStore(d *dice) func(*run) {
 		})
 		time.Sleep(headStart)
 		const smallRanges = 200
-		c := r.clients(4, unlimited)
+		c := r.clients(4, link.Unlimited)
 		r.requests("small ranges beside paused lists", smallRanges, 20, func(n int) (proto.Message, error) {
 			return c.of(n).Range(r.ctx, part(n, smallRanges, 20))
 		})
@@ -100,7 +101,7 @@ func largeStore(d *dice) func(*run) {
 func (r *run) besideWriters(name string, send func() (proto.Message, error)) {
 	r.burst(name+" beside two writers", 1, func(int) (proto.Message, error) {
 		var done atomic.Bool
-		c := r.clients(2, unlimited)
+		c := r.clients(2, link.Unlimited)
 		written := inBackground(func() error {
 			return each(len(c), len(c), func(n int) (err error) {
 				for err == nil && !done.Load() {

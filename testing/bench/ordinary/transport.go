@@ -10,6 +10,7 @@ import (
 	"net"
 	"net/http"
 
+	"dev.etcdj/testing/link"
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"go.etcd.io/etcd/server/v3/etcdserver/api/v3election/v3electionpb"
@@ -68,11 +69,16 @@ func (r *run) clients(count, mbits int) (all clients) {
 // connect returns a client on the work's link, which reads at this speed.
 func (r *run) connect(over transport, endpoint string, mbits int) *client {
 	l := r.link
-	l.downMbits = mbits
+	l.DownMbits = mbits
 	return r.connectBy(l, over, endpoint)
 }
 
-func (r *run) connectBy(l link, over transport, endpoint string) *client {
+func (r *run) connectBy(l link.Link, over transport, endpoint string) *client {
+	return r.open(l, over, endpoint, false)
+}
+
+// open returns a client. With tap, it notes the traits of its frames and chunks.
+func (r *run) open(l link.Link, over transport, endpoint string, tap bool) *client {
 	if over.hasTLS() {
 		endpoint = r.TLSEndpoints[endpoint]
 	}
@@ -87,14 +93,14 @@ func (r *run) connectBy(l link, over transport, endpoint string) *client {
 			tcp.SetLinger(0)
 			tcp.Close()
 		})
-		if conn, err = l.wrap(r.ctx, tcp); err != nil {
+		if conn, err = l.Wrap(r.ctx, tcp); err != nil {
 			return nil, err
 		}
 		if over.hasTLS() {
 			// The members sign their own certificates.
 			conn = tls.Client(conn, &tls.Config{InsecureSkipVerify: true, NextProtos: []string{"h2"}})
 		}
-		if l.tapped {
+		if tap {
 			conn = tapped(conn, over, func(trait, example string) { r.traits.add(fmt.Sprintf("over %s, %s", over, trait), example) })
 		}
 		return conn, nil
@@ -102,7 +108,7 @@ func (r *run) connectBy(l link, over transport, endpoint string) *client {
 	var conn grpc.ClientConnInterface
 	if over.isGRPC() {
 		options := []grpc.DialOption{grpc.WithContextDialer(dial), grpc.WithDefaultCallOptions(grpc.MaxCallRecvMsgSize(math.MaxInt32), grpc.WaitForReady(true))}
-		if l.tapped {
+		if tap {
 			options = append(options, grpc.WithInitialWindowSize(tappedWindowBytes), grpc.WithInitialConnWindowSize(tappedWindowBytes))
 		}
 		etcd, err := clientv3.New(clientv3.Config{Endpoints: []string{endpoint}, Logger: zap.NewNop(), DialOptions: options})

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"hash/maphash"
 
+	"dev.etcdj/testing/link"
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 )
 
@@ -159,7 +160,7 @@ func (r *run) watch(name string, c clients, count int, create func(n int) *watch
 
 // watchItems is watch for one watcher of all items, on a client of its own.
 func (r *run) watchItems(name string, expected int, options *pb.WatchCreateRequest) (await func() error) {
-	return r.watch(name, r.clients(1, unlimited), 1, func(int) *watcher { return items.watcher(expected, options) })
+	return r.watch(name, r.clients(1, link.Unlimited), 1, func(int) *watcher { return items.watcher(expected, options) })
 }
 
 // streamsFor is the number of streams on which the clients send so many requests.

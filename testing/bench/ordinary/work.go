@@ -1,7 +1,7 @@
 // Package ordinary draws ordinary work from a seed, and runs it on a cluster. A run on etcd is the
 // reference for the responses and the time of a run on etcd-j. No request is retried.
 //
-// Read in this order: work, hosts, run, responses, transport, link, watchers; then the kinds in bursts, many,
+// Read in this order: work, hosts, run, responses, transport, watchers; then the kinds in bursts, many,
 // large, remote and stores; then framing and shapes.
 package ordinary
 

@@ -1,8 +1,9 @@
 package main
 
 import (
-	"io"
 	"net"
+
+	"dev.etcdj/testing/link"
 )
 
 // proxiedAddress is where a member behind a proxy listens for its peers, in its own namespace.
@@ -15,30 +16,9 @@ func (m *member) startProxy() error {
 	if err != nil {
 		return err
 	}
-	go func() {
-		for {
-			peer, err := listener.Accept()
-			if err != nil {
-				m.cluster.logf("the proxy of %s has failed: %v", m.name, err)
-				return
-			}
-			go m.relay(peer)
-		}
-	}()
+	link.Serve(listener, func() (link.Route, error) {
+		backend, err := inNamespace(m.name, func() (net.Conn, error) { return net.DialTimeout("tcp4", proxiedAddress, attemptTimeout) })
+		return link.Route{Server: backend, Up: link.Copy, Down: link.Copy}, err
+	})
 	return nil
-}
-
-// relay copies both ways until one of the two connections ends.
-func (m *member) relay(peer net.Conn) {
-	defer peer.Close()
-	backend, err := inNamespace(m.name, func() (net.Conn, error) { return net.DialTimeout("tcp4", proxiedAddress, attemptTimeout) })
-	if err != nil {
-		return
-	}
-	defer backend.Close()
-	go func() {
-		io.Copy(backend, peer)
-		backend.Close()
-	}()
-	io.Copy(peer, backend)
 }

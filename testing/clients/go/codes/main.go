@@ -102,10 +102,10 @@ var streams = []string{"keepalive", "leader-watch", "watch"}
 func connect(clients []*client, endpoint string) {
 	for _, c := range clients {
 		if c.relay != nil {
-			c.relay.reset()
+			c.relay.Reset()
 		}
 		c.relay = relayTo(endpoint)
-		c.tell("open", c.relay.address())
+		c.tell("open", c.relay.Addr())
 	}
 	for _, c := range clients {
 		for line := ""; line != "ready"; {
@@ -199,7 +199,7 @@ func main() {
 
 	connect(clients, member)
 	for _, c := range clients {
-		c.relay.reset()
+		c.relay.Reset()
 	}
 	expect("the connection is lost", clients, streams, gone)
 

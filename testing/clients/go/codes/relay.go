@@ -6,60 +6,48 @@ import (
 	"encoding/binary"
 	"io"
 	"net"
-	"sync"
+	"sync/atomic"
+
+	"dev.etcdj/testing/link"
 )
 
 // relay stands between one client and a member, and does to their connection what clients and
 // networks do.
 type relay struct {
-	listener net.Listener
-	target   string
-
-	sync.Mutex
-	client, member net.Conn
-	suspended      bool
+	*link.Relay
+	taken, suspended atomic.Bool
+	member           atomic.Pointer[net.Conn]
 }
 
+// relayTo takes one connection: what a client does after its end is of no interest.
 func relayTo(target string) *relay {
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	must(err)
-	r := &relay{listener: listener, target: target}
-	go r.serve()
+	r := &relay{}
+	r.Relay = link.Serve(listener, func() (link.Route, error) {
+		listener.Close()
+		if r.taken.Swap(true) {
+			return link.Route{}, net.ErrClosed
+		}
+		member, err := net.Dial("tcp", target)
+		must(err)
+		r.member.Store(&member)
+		return link.Route{Server: member, Up: link.Copy, Down: r.passFrames}, nil
+	})
 	return r
 }
 
-func (r *relay) address() string { return r.listener.Addr().String() }
-
-// serve takes one connection: what a client does after its end is of no interest.
-func (r *relay) serve() {
-	client, err := r.listener.Accept()
-	if err != nil {
-		return
-	}
-	r.listener.Close()
-	member, err := net.Dial("tcp", r.target)
-	must(err)
-	r.Lock()
-	r.client, r.member = client, member
-	r.Unlock()
-	go func() {
-		_, _ = io.Copy(member, client)
-		member.Close()
-	}()
+func (r *relay) passFrames(client, member net.Conn) {
 	var late bytes.Buffer
 	for in := bufio.NewReader(member); ; {
 		frame, err := next(in)
-		r.Lock()
-		suspended := r.suspended
-		r.Unlock()
-		if suspended {
+		if r.suspended.Load() {
 			late.Write(frame)
 		} else if err == nil && !isPong(frame) {
 			_, _ = client.Write(frame)
 		}
 		if err != nil {
 			_, _ = client.Write(late.Bytes())
-			client.Close()
 			return
 		}
 	}
@@ -81,28 +69,12 @@ func next(in io.Reader) ([]byte, error) {
 func isPong(frame []byte) bool { return frame[3] == 6 && frame[4] == 1 }
 
 // suspend has the client read nothing until the member has given up, as one that was stopped.
-func (r *relay) suspend() {
-	r.Lock()
-	defer r.Unlock()
-	r.suspended = true
-}
+func (r *relay) suspend() { r.suspended.Store(true) }
 
 // inject sends frames in the client's name. The client must be silent.
 func (r *relay) inject(frames []byte) {
-	r.Lock()
-	defer r.Unlock()
 	// An error is what this is for.
-	_, _ = r.member.Write(frames)
-}
-
-// reset ends both connections without a word.
-func (r *relay) reset() {
-	r.Lock()
-	defer r.Unlock()
-	for _, end := range []net.Conn{r.client, r.member} {
-		_ = end.(*net.TCPConn).SetLinger(0)
-		end.Close()
-	}
+	_, _ = (*r.member.Load()).Write(frames)
 }
 
 const headBytes = 9

@@ -2,10 +2,12 @@ package hiccup
 
 import (
 	"context"
-	"io"
 	"net"
 	"strings"
+	"sync/atomic"
 	"time"
+
+	"dev.etcdj/testing/link"
 )
 
 const balancerDialTimeout = time.Second
@@ -17,32 +19,18 @@ func startBalancer(ctx context.Context, endpoints []string, first int) (string, 
 	if err != nil {
 		return "", err
 	}
-	context.AfterFunc(ctx, func() { listener.Close() })
-	go func() {
-		for next := first; ; next++ {
-			client, err := listener.Accept()
-			if err != nil {
-				return
+	var accepted atomic.Int64
+	relay := link.Serve(listener, func() (route link.Route, err error) {
+		next := first + int(accepted.Add(1)) - 1
+		route.Up, route.Down = link.Copy, link.Copy
+		for i := range endpoints {
+			address := strings.TrimPrefix(endpoints[(next+i)%len(endpoints)], "http://")
+			if route.Server, err = net.DialTimeout("tcp4", address, balancerDialTimeout); err == nil {
+				break
 			}
-			go relay(ctx, client, endpoints, next)
 		}
-	}()
-	return "http://" + listener.Addr().String(), nil
-}
-
-func relay(ctx context.Context, client net.Conn, endpoints []string, first int) {
-	defer client.Close()
-	for i := range endpoints {
-		member, err := net.DialTimeout("tcp4", strings.TrimPrefix(endpoints[(first+i)%len(endpoints)], "http://"), balancerDialTimeout)
-		if err != nil {
-			continue
-		}
-		defer context.AfterFunc(ctx, func() { member.Close() })()
-		go func() {
-			io.Copy(member, client)
-			member.Close()
-		}()
-		io.Copy(client, member)
-		return
-	}
+		return route, err
+	})
+	context.AfterFunc(ctx, relay.Close)
+	return "http://" + relay.Addr(), nil
 }
