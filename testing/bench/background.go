@@ -5,6 +5,7 @@ import (
 	"sync"
 	"time"
 
+	"dev.etcdj/testing/launch"
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 )
 
@@ -24,7 +25,7 @@ type Background struct {
 
 // StartBackground puts keys of the folder by turns.
 func StartBackground(endpoint, folder string, keys int) (*Background, error) {
-	conn, err := dial(endpoint)
+	conn, err := launch.Dial(endpoint)
 	if err != nil {
 		return nil, err
 	}

@@ -7,6 +7,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"dev.etcdj/testing/launch"
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 )
 
@@ -103,7 +104,7 @@ type peak struct {
 	running sync.WaitGroup
 }
 
-func (b *Bench) watchPeak() *peak { return watchPeakOf(b.Cluster.RSS) }
+func (b *Bench) watchPeak() *peak { return watchPeakOf(func() uint64 { return rssOf(b.Cluster) }) }
 
 func watchPeakOf(bytes func() uint64) *peak {
 	p := &peak{done: make(chan struct{})}
@@ -278,7 +279,7 @@ func (b *Bench) idleCPU() (float64, error) {
 
 // Revision is the store's current one.
 func (b *Bench) Revision() (int64, error) {
-	conn, err := dial(b.Endpoints[0])
+	conn, err := launch.Dial(b.Endpoints[0])
 	if err != nil {
 		return 0, err
 	}

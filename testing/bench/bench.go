@@ -118,12 +118,12 @@ func (b *Bench) settle(completed func() uint64, warmup time.Duration) error {
 	limit := maxSettle * time.Duration(len(b.Endpoints))
 	for end := time.Now().Add(limit); steady < steadyWindows && time.Now().Before(end); {
 		ops := completed()
-		before, err := b.Cluster.Usage()
+		before, err := usageOf(b.Cluster)
 		if err != nil {
 			return err
 		}
 		time.Sleep(settleWindow)
-		after, err := b.Cluster.Usage()
+		after, err := usageOf(b.Cluster)
 		if err != nil {
 			return err
 		}
@@ -154,20 +154,20 @@ type Meter struct {
 
 // StartMeter asks for the metrics first and Stop asks last, so that the asking is not measured.
 func (b *Bench) StartMeter() (Meter, error) {
-	synced, err := b.Cluster.Syncs()
+	synced, err := syncsOf(b.Cluster)
 	if err != nil {
 		return Meter{}, err
 	}
-	usage, err := b.Cluster.Usage()
+	usage, err := usageOf(b.Cluster)
 	usage.Syncs = synced
 	return Meter{b, time.Now(), usage}, err
 }
 
 func (m Meter) Stop() (Sample, error) {
 	elapsed := time.Since(m.since)
-	usage, err := m.bench.Cluster.Usage()
+	usage, err := usageOf(m.bench.Cluster)
 	if err == nil {
-		usage.Syncs, err = m.bench.Cluster.Syncs()
+		usage.Syncs, err = syncsOf(m.bench.Cluster)
 	}
 	return Sample{Elapsed: elapsed, Usage: usage.Minus(m.usage)}, err
 }

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 
+	"dev.etcdj/testing/launch"
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"golang.org/x/sync/errgroup"
 )
@@ -196,7 +197,7 @@ func manyKeepAlives(b *Bench) (Load, error) { return b.renewing(100, leases, lea
 
 // renewing grants leases. Each client keeps its share of them alive, by turns.
 func (b *Bench) renewing(clients, leases int, ttl int64) (Load, error) {
-	conn, err := dial(b.Endpoints[0])
+	conn, err := launch.Dial(b.Endpoints[0])
 	if err != nil {
 		return Load{}, err
 	}

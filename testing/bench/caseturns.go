@@ -135,12 +135,12 @@ func (b *Bench) turn(c Case, warmup, seconds time.Duration) (s Sample, err error
 	if err := b.dropHistory(); err != nil {
 		return s, fmt.Errorf("cannot compact after a turn: %w", err)
 	}
-	_, err = b.Cluster.awaitQuiet()
+	_, err = awaitQuiet(b.Cluster)
 	return s, err
 }
 
 func (b *Bench) dropHistory() error {
-	conn, err := dial(b.Endpoints[0])
+	conn, err := launch.Dial(b.Endpoints[0])
 	if err != nil {
 		return err
 	}
@@ -155,7 +155,7 @@ func (b *Bench) dropHistory() error {
 			return nil // the turn wrote nothing
 		}
 		return err
-	}, processesOf(b.Cluster.Members...)...)
+	}, b.Cluster.Processes()...)
 }
 
 // progress is a line on stderr for each turn.

@@ -9,14 +9,6 @@ import (
 	"strings"
 )
 
-// inCgroup returns a command that enters the cgroup first, unless that is empty.
-func inCgroup(cgroup string, command []string) []string {
-	if cgroup == "" {
-		return command
-	}
-	return slices.Concat([]string{"sh", "-c", `echo $$ >"$0" && exec "$@"`, filepath.Join(cgroup, "cgroup.procs")}, command)
-}
-
 // moveToCgroup moves a running process with all its threads.
 func moveToCgroup(cgroup string, pid int) error {
 	return os.WriteFile(filepath.Join(cgroup, "cgroup.procs"), fmt.Append(nil, pid), 0o644)

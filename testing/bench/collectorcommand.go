@@ -87,7 +87,7 @@ func (s *setup) startFilled(side Side, keys int, keyOf func(n int) string) (b *B
 		stop()
 		return nil, nil, nil, fmt.Errorf("the fill: %w", fill.firstError)
 	}
-	side.say("filled in %.1f s", fill.took.Seconds())
+	side.Say("filled in %.1f s", fill.took.Seconds())
 	return b, c, stop, nil
 }
 
@@ -113,10 +113,10 @@ func (o *collectorOptions) measure(side Side) (turns []metered, heapBytes float6
 		if err != nil {
 			return nil, 0, err
 		}
-		side.say("%s", m)
+		side.Say("%s", m)
 		turns = append(turns, m)
 	}
-	if !side.isEtcd() {
+	if !isEtcd(side) {
 		heapBytes, err = liveHeapBytes(b.leader().PID())
 	}
 	return turns, heapBytes, err

@@ -37,15 +37,13 @@ func (c *collections) add(log string) error {
 	return nil
 }
 
-func (m *Member) collectorLog() string { return m.DataDir + ".gc.log" }
-
-// collections sums the logs of all members since their start. It is zero unless the side has LogsCollector.
-func (c *Cluster) collections() (all collections, err error) {
+// collectionsOf sums the logs of all members since their start. It is zero unless the side has LogsCollector.
+func collectionsOf(c *Cluster) (all collections, err error) {
 	if !c.Side.LogsCollector {
 		return all, nil
 	}
 	for _, m := range c.Members {
-		log, err := os.ReadFile(m.collectorLog())
+		log, err := os.ReadFile(m.CollectorLog())
 		if err == nil {
 			err = all.add(string(log))
 		}
@@ -60,7 +58,7 @@ func (c *Cluster) collections() (all collections, err error) {
 func (t *replayTable) collectorRows() {
 	sum := func(label string, value func(played) float64) {
 		t.row(label+", all members and rounds", func(side string) string {
-			if (Side{Name: side}).isEtcd() {
+			if isEtcd(Side{Name: side}) {
 				return ""
 			}
 			return figure(total(t.runs[side], value))

@@ -8,12 +8,11 @@ import (
 	"fmt"
 	"net/http"
 	"os"
-	"os/exec"
 	"path/filepath"
-	"syscall"
 	"time"
 
 	"dev.etcdj/testing/bench/corpus"
+	"dev.etcdj/testing/launch"
 	clientv3 "go.etcd.io/etcd/client/v3"
 )
 
@@ -34,11 +33,11 @@ func corpusCommand(args []string) error {
 		return err
 	}
 	defer os.RemoveAll(dir)
-	pki, err := newCertificate(dir)
+	pki, err := launch.NewCertificate(dir)
 	if err != nil {
 		return err
 	}
-	cluster, err := StartCluster(Side{Name: theirs, Command: []string{etcd}}, 1, *basePort, filepath.Join(dir, "data"))
+	cluster, err := launch.StartCluster(Side{Name: theirs, Command: []string{etcd}}, 1, *basePort, filepath.Join(dir, "data"))
 	if err != nil {
 		return err
 	}
@@ -50,15 +49,9 @@ func corpusCommand(args []string) error {
 	}
 	defer store.Close()
 
-	var log bytes.Buffer
-	process := exec.Command(*program, "--etcd-servers", member.ClientURL, "--bind-address", "127.0.0.1",
-		"--secure-port", fmt.Sprint(*basePort+2), "--advertise-address", "127.0.0.1", "--endpoint-reconciler-type", "none",
-		"--tls-cert-file", pki.CertFile, "--tls-private-key-file", pki.KeyFile, "--client-ca-file", pki.CAFile,
-		"--service-account-issuer", "bench", "--service-account-key-file", pki.CertFile,
-		"--service-account-signing-key-file", pki.KeyFile, "--disable-admission-plugins", "ServiceAccount")
-	process.Stderr = &log
-	process.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
-	if err := process.Start(); err != nil {
+	process, err := launch.StartAPIServer(*program, dir, *basePort+2, pki,
+		"--etcd-servers", member.ClientURL, "--disable-admission-plugins", "ServiceAccount")
+	if err != nil {
 		return err
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), 3*time.Minute)
@@ -67,14 +60,14 @@ func corpusCommand(args []string) error {
 		process.Wait()
 		cancel()
 	}()
-	defer process.Process.Kill()
+	defer launch.Kill(process)
 
 	server := corpus.APIServer{URL: member.SecureURL, Store: store,
 		HTTP: &http.Client{Timeout: time.Minute, Transport: &http.Transport{TLSClientConfig: pki.Client}}}
 	for !isReady(server) {
 		select {
 		case <-ctx.Done():
-			return fmt.Errorf("%s did not become ready: %s", *program, log.Bytes()[max(0, log.Len()-2000):])
+			return fmt.Errorf("%s did not become ready: %s", *program, process.LogTail())
 		case <-time.After(250 * time.Millisecond):
 		}
 	}

@@ -5,7 +5,6 @@ import (
 	"context"
 	"fmt"
 	"math/rand/v2"
-	"os"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -158,8 +157,4 @@ func dropHistory(client *clientv3.Client, prefix string) error {
 		return err
 	}
 	return failure(client.Compact(ctx, response.Header.Revision, clientv3.WithCompactPhysical()))
-}
-
-func (s Side) say(format string, args ...any) {
-	fmt.Fprintf(os.Stderr, "%s %s: %s\n", time.Now().Format(time.TimeOnly), s.Name, fmt.Sprintf(format, args...))
 }

@@ -25,8 +25,8 @@ const (
 )
 
 // startCounts counts with perf and ss until stop is called. Tracing makes each system call a little slower.
-func (c *Cluster) startCounts() (stop func() (kernelCounts, error), err error) {
-	before, err := c.peerTraffic()
+func startCounts(c *Cluster) (stop func() (kernelCounts, error), err error) {
+	before, err := peerTraffic(c)
 	if err != nil {
 		return nil, err
 	}
@@ -43,7 +43,7 @@ func (c *Cluster) startCounts() (stop func() (kernelCounts, error), err error) {
 	return func() (kernelCounts, error) {
 		perf.Process.Signal(os.Interrupt)
 		perf.Wait() // perf exits by the signal, so only its output shows a failure
-		counts, err1 := c.peerTraffic()
+		counts, err1 := peerTraffic(c)
 		counts.peerPackets -= before.peerPackets
 		counts.peerBytes -= before.peerBytes
 		var err2 error
@@ -68,7 +68,7 @@ func parsePerf(output string) (systemCalls, syncs float64, err error) {
 }
 
 // peerTraffic adds up both ends of the open connections to the peer ports.
-func (c *Cluster) peerTraffic() (kernelCounts, error) {
+func peerTraffic(c *Cluster) (kernelCounts, error) {
 	var ports []string
 	for _, m := range c.Members {
 		peer, err := url.Parse(m.PeerURL)

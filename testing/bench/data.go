@@ -6,6 +6,7 @@ import (
 	"math/rand/v2"
 	"sync/atomic"
 
+	"dev.etcdj/testing/launch"
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"golang.org/x/sync/errgroup"
 )
@@ -16,7 +17,7 @@ func (b *Bench) Fill(folder string, keys, size int) error {
 		return nil
 	}
 	b.filled[folder] = true
-	conn, err := dial(b.Endpoints[0])
+	conn, err := launch.Dial(b.Endpoints[0])
 	if err != nil {
 		return err
 	}

@@ -116,10 +116,10 @@ func (d *disaster) run(rounds int, plan [][]disasterKind) (passed int, err error
 		return 0, err
 	}
 	d.location = slices.DeleteFunc(slices.Clone(side.Flags), func(flag string) bool { return strings.HasPrefix(flag, "--backup-retention") })
-	if d.cluster, err = StartCluster(side, 3, d.basePort, filepath.Join(d.dir, "members")); err != nil {
+	if d.cluster, err = launch.StartCluster(side, 3, d.basePort, filepath.Join(d.dir, "members")); err != nil {
 		return 0, err
 	}
-	defer func() { killAll(d.cluster.Members) }()
+	defer func() { d.cluster.Kill() }()
 	d.client, err = clientv3.New(clientv3.Config{Endpoints: d.endpoints(), Logger: zap.NewNop(), DialOptions: []grpc.DialOption{replay.QuickReconnect}})
 	if err != nil {
 		return 0, err
@@ -263,11 +263,11 @@ func (d *disaster) loseCluster(faults []disasterKind) (acks []replay.Ack, killed
 		}
 	}
 	time.Sleep(mathrand.N(3 * time.Second))
-	if err := d.cluster.exited(); err != nil {
+	if err := d.cluster.Exited(); err != nil {
 		return nil, killed, err
 	}
 	killed = time.Now()
-	killAll(d.cluster.Members)
+	d.cluster.Kill()
 	d.proxy.set(noFault)
 	for _, m := range d.cluster.Members {
 		if err := os.Rename(m.DataDir, m.DataDir+"-lost"); err != nil {
@@ -282,7 +282,7 @@ func (d *disaster) restore() (point restoredPoint, err error) {
 	for i, m := range d.cluster.Members {
 		// The comparison of hashes needs the history, which a bump would compact.
 		command := exec.Command(d.utl[0], slices.Concat(d.utl[1:], []string{"backup", "restore", "-w", "json", "--bump-revision=0"},
-			m.IdentityFlags(d.cluster.identities()), d.location)...)
+			m.Identity.Flags(d.cluster.Identities()), d.location)...)
 		var stderr strings.Builder
 		command.Env, command.Stderr = append(os.Environ(), s3Environment...), &stderr
 		out, err := command.Output()
@@ -315,11 +315,11 @@ func (d *disaster) compare(revision int64) (uint32, error) {
 		return 0, err
 	}
 	for _, m := range d.cluster.Members {
-		found, err := m.hashKV(ctx, revision)
+		found, err := hashKV(ctx, m, revision)
 		if err == nil && found.CompactRevision < expected.CompactRevision {
 			// The hash depends on the last compaction, and that was among the missing writes.
 			if _, err = d.client.Compact(ctx, expected.CompactRevision); err == nil {
-				found, err = m.hashKV(ctx, revision)
+				found, err = hashKV(ctx, m, revision)
 			}
 		}
 		if err != nil {
@@ -336,7 +336,7 @@ func (d *disaster) compare(revision int64) (uint32, error) {
 func (d *disaster) lostHash(ctx context.Context, revision int64) (*pb.HashKVResponse, error) {
 	lost := &Cluster{Side: Side{Name: us, Command: d.server}}
 	for _, m := range d.cluster.Members {
-		lost.add(m.Member).DataDir += "-lost"
+		lost.Add(m.Identity).DataDir += "-lost"
 		defer os.RemoveAll(m.DataDir + "-lost")
 	}
 	quorum := &Cluster{Side: lost.Side, Members: lost.Members[:2]}
@@ -349,11 +349,11 @@ func (d *disaster) lostHash(ctx context.Context, revision int64) (*pb.HashKVResp
 	if err := quorum.AwaitReady(time.Minute); err != nil {
 		return nil, err
 	}
-	return quorum.Members[0].hashKV(ctx, revision)
+	return hashKV(ctx, quorum.Members[0], revision)
 }
 
 // hashKV waits until the member has applied all that is committed.
-func (m *Member) hashKV(ctx context.Context, revision int64) (*pb.HashKVResponse, error) {
+func hashKV(ctx context.Context, m *Member, revision int64) (*pb.HashKVResponse, error) {
 	conn, err := m.Dial()
 	if err != nil {
 		return nil, err
@@ -371,7 +371,7 @@ func (d *disaster) awaitBackup() error {
 	return await("the backup catches up", func() bool {
 		return slices.ContainsFunc(d.cluster.Members, func(m *Member) bool {
 			waited := min(time.Since(began), mostMissing)
-			return m.metric("etcdj_backup_uploader") == 1 && m.metric("etcdj_backup_age_seconds") < waited.Seconds()
+			return metric(m, "etcdj_backup_uploader") == 1 && metric(m, "etcdj_backup_age_seconds") < waited.Seconds()
 		})
 	})
 }
@@ -380,13 +380,13 @@ func (d *disaster) awaitBackup() error {
 func (d *disaster) backupAge() time.Duration {
 	age := math.Inf(1)
 	for _, m := range d.cluster.Members {
-		age = min(age, m.metric("etcdj_backup_age_seconds"))
+		age = min(age, metric(m, "etcdj_backup_age_seconds"))
 	}
 	return time.Duration(age * float64(time.Second))
 }
 
 // metric returns a value without labels, or infinity if the member has none.
-func (m *Member) metric(name string) float64 {
+func metric(m *Member, name string) float64 {
 	client := http.Client{Timeout: 5 * time.Second}
 	reply, err := client.Get(m.ClientURL + "/metrics")
 	if err != nil {

@@ -35,7 +35,7 @@ func (d *disaster) leader() (*Member, error) {
 	if err != nil {
 		return nil, err
 	}
-	return d.cluster.Members[slices.IndexFunc(d.cluster.Members, func(m *Member) bool { return hostPort(m.ClientURL) == endpoints[0] })], nil
+	return d.cluster.At(endpoints[0]), nil
 }
 
 func (d *disaster) restartLeader() error {
@@ -121,7 +121,7 @@ func (d *disaster) overflow() error {
 		}
 	}
 	for _, m := range d.cluster.Members {
-		if m.metric("etcdj_backup_buffer_bytes") > 128<<20 {
+		if metric(m, "etcdj_backup_buffer_bytes") > 128<<20 {
 			return errors.New(m.Name + " keeps more than 128 MiB for the backup")
 		}
 	}

@@ -48,7 +48,7 @@ func distanceCommand(args []string) error {
 		c := &distantCluster{distanceOptions: o, bench: b}
 		defer c.disconnect()
 		if err := c.warm(); err != nil {
-			return fmt.Errorf("%s: the warm-up: %w", side.Name, errors.Join(b.Cluster.exited(), err))
+			return fmt.Errorf("%s: the warm-up: %w", side.Name, errors.Join(b.Cluster.Exited(), err))
 		}
 		clusters[side.Name] = c
 	}

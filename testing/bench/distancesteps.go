@@ -77,13 +77,13 @@ func (c *distantCluster) connect(count int, endpoint string) (connections, error
 	if err != nil {
 		return nil, err
 	}
-	c.bench.Cluster.proxies = append(c.bench.Cluster.proxies, proxy)
+	c.bench.Cluster.Proxies = append(c.bench.Cluster.Proxies, proxy)
 	return connect(count, proxy.Addr())
 }
 
 // warm fills the store and runs the code of the steps once. Its failed puts count in the first turn.
 func (c *distantCluster) warm() error {
-	c.bench.Cluster.Side.say("warming up")
+	c.bench.Cluster.Side.Say("warming up")
 	ctx, cancel := context.WithTimeout(context.Background(), countedLimit)
 	defer cancel()
 	if err := c.followLeader(); err != nil {
@@ -101,19 +101,19 @@ func (c *distantCluster) turn() (turn distanceTurn, err error) {
 	cluster := c.bench.Cluster
 	turn.seconds = map[distanceKey]float64{}
 	for _, millis := range c.roundTrips {
-		cluster.peerDelay.Set(time.Duration(millis) * time.Millisecond)
-		if err := cluster.cacheStores(); err != nil {
+		cluster.PeerDelay.Set(time.Duration(millis) * time.Millisecond)
+		if err := cacheStores(cluster); err != nil {
 			return turn, err
 		}
 		for _, step := range c.steps {
 			took, err := c.measure(step, c.profileFile(fmt.Sprintf("%s-%dms", step.name, millis), distanceMembers))
 			if err != nil {
-				return turn, fmt.Errorf("%s: %w", step.name, errors.Join(cluster.exited(), err))
+				return turn, fmt.Errorf("%s: %w", step.name, errors.Join(cluster.Exited(), err))
 			}
-			cluster.Side.say("%d ms, %s: %.2f s", millis, step.name, took.Seconds())
+			cluster.Side.Say("%d ms, %s: %.2f s", millis, step.name, took.Seconds())
 			turn.seconds[distanceKey{step.name, millis}] = took.Seconds()
 		}
-		if _, err := cluster.awaitQuiet(); err != nil {
+		if _, err := awaitQuiet(cluster); err != nil {
 			return turn, err
 		}
 	}
@@ -195,10 +195,11 @@ func (c *distantCluster) defragment(ctx context.Context) (time.Duration, error) 
 func (c *distantCluster) addLearner(ctx context.Context) (time.Duration, error) {
 	cluster, client := c.bench.Cluster, c.toLeader[0]
 	if c.learner == nil {
-		port := c.basePort + cluster.Side.portOffset + 4*distanceMembers
-		c.learner = &Member{cluster: cluster, joins: true, Member: launch.Member{Name: "learner", DataDir: filepath.Join(cluster.Dir, "learner"),
-			ClientURL: fmt.Sprintf("http://127.0.0.1:%d", port), PeerURL: fmt.Sprintf("http://127.0.0.1:%d", port+1)}}
-		if err := c.learner.listenBehindProxy(port + 2); err != nil {
+		port := c.basePort + cluster.Side.PortOffset + 4*distanceMembers
+		c.learner = cluster.NewMember(launch.Identity{Name: "learner", DataDir: filepath.Join(cluster.Dir, "learner"),
+			ClientURL: fmt.Sprintf("http://127.0.0.1:%d", port), PeerURL: fmt.Sprintf("http://127.0.0.1:%d", port+1)})
+		c.learner.Joins = true
+		if err := c.learner.ListenBehindProxy(port + 2); err != nil {
 			return 0, err
 		}
 	}
@@ -214,14 +215,14 @@ func (c *distantCluster) addLearner(ctx context.Context) (time.Duration, error) 
 	// The learner asks any member for the membership. After a linearizable read, each has applied the change.
 	var revision int64
 	for _, m := range cluster.Members {
-		if revision, err = m.revision(ctx, false); err != nil {
+		if revision, err = revisionOf(ctx, m, false); err != nil {
 			return 0, err
 		}
 	}
 	cluster.Members = append(cluster.Members, c.learner)
 	began := time.Now()
 	if err = c.learner.Start(); err == nil {
-		err = c.learner.awaitRevision(revision)
+		err = awaitRevision(c.learner, revision)
 	}
 	took := time.Since(began)
 	c.learner.Kill()
@@ -229,7 +230,7 @@ func (c *distantCluster) addLearner(ctx context.Context) (time.Duration, error) 
 	return took, errors.Join(err, failure(client.MemberRemove(ctx, added.Member.ID)), os.RemoveAll(c.learner.DataDir))
 }
 
-func (m *Member) revision(ctx context.Context, serializable bool) (int64, error) {
+func revisionOf(ctx context.Context, m *Member, serializable bool) (int64, error) {
 	conn, err := m.Dial()
 	if err != nil {
 		return 0, err
@@ -239,12 +240,12 @@ func (m *Member) revision(ctx context.Context, serializable bool) (int64, error)
 	return response.GetHeader().GetRevision(), err
 }
 
-func (m *Member) awaitRevision(wanted int64) error {
+func awaitRevision(m *Member, wanted int64) error {
 	return launch.Retry{Limit: countedLimit, Timeout: 10 * time.Second, Pause: 50 * time.Millisecond}.Do(func(ctx context.Context) error {
-		revision, err := m.revision(ctx, true)
+		revision, err := revisionOf(ctx, m, true)
 		if err == nil && revision < wanted {
 			return fmt.Errorf("%s has revision %d of %d", m.Name, revision, wanted)
 		}
 		return err
-	}, m.process)
+	}, m.Process)
 }

@@ -14,6 +14,7 @@ import (
 	"syscall"
 	"time"
 
+	"dev.etcdj/testing/launch"
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 )
 
@@ -36,9 +37,9 @@ type fault func(leader *Member) (heal func() error, err error)
 func ended(by syscall.Signal) fault {
 	return func(m *Member) (func() error, error) {
 		return func() error {
-			m.process.Wait()
+			m.Process.Wait()
 			return m.Start()
-		}, m.process.Signal(by)
+		}, m.Process.Signal(by)
 	}
 }
 
@@ -46,7 +47,7 @@ func ended(by syscall.Signal) fault {
 func nothing(*Member) (func() error, error) { return func() error { return nil }, nil }
 
 func paused(m *Member) (func() error, error) {
-	return func() error { return m.process.Signal(syscall.SIGCONT) }, m.process.Signal(syscall.SIGSTOP)
+	return func() error { return m.Process.Signal(syscall.SIGCONT) }, m.Process.Signal(syscall.SIGSTOP)
 }
 
 // stalledDisk has strace hold up each fdatasync. It returns when the stall is over.
@@ -182,9 +183,9 @@ func (b *Bench) loseLeader(befall fault, acks *acknowledged) (o outage, err erro
 	if err != nil {
 		return o, err
 	}
-	at := slices.IndexFunc(b.Cluster.Members, func(m *Member) bool { return hostPort(m.ClientURL) == endpoints[0] })
+	at := slices.IndexFunc(b.Cluster.Members, func(m *Member) bool { return m.Endpoint() == endpoints[0] })
 	leader := b.Cluster.Members[at]
-	follower, err := dial(endpoints[1])
+	follower, err := launch.Dial(endpoints[1])
 	if err != nil {
 		return o, err
 	}

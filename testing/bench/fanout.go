@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"time"
 
+	"dev.etcdj/testing/launch"
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"google.golang.org/grpc"
 )
@@ -64,7 +65,7 @@ func (b *Bench) watchersOfOne() (*Watchers, *grpc.ClientConn, error) {
 	if err != nil {
 		return nil, nil, err
 	}
-	conn, err := dial(b.Endpoints[0])
+	conn, err := launch.Dial(b.Endpoints[0])
 	if err != nil {
 		watchers.Close()
 	}

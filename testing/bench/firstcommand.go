@@ -47,7 +47,7 @@ func firstCommand(args []string) error {
 		side.Secure, side.PKI = true, certificate
 		f, err := playFirstSecond(s, side)
 		if err == nil {
-			side.say("healthy after %.2f s, %d requests in the first second", f.ready.Seconds(), f.served)
+			side.Say("healthy after %.2f s, %d requests in the first second", f.ready.Seconds(), f.served)
 		}
 		return f, err
 	})
@@ -79,20 +79,20 @@ func (s *setup) newRSACertificate() (certificate *launch.Certificate, remove fun
 }
 
 func playFirstSecond(s *setup, side Side) (f firstSecond, err error) {
-	cluster, err := StartCluster(side, firstMembers, s.basePort+side.portOffset, s.dataDir(side))
+	cluster, err := launch.StartCluster(side, firstMembers, s.basePort, s.dataDir(side))
 	if err != nil {
 		return f, err
 	}
 	cluster.Keep = s.keep
 	defer cluster.Stop()
 	// Asking the members who leads would warm them, so the profile is that of the first member.
-	b := &Bench{Cluster: cluster, Endpoints: []string{hostPort(cluster.Members[0].ClientURL)}}
+	b := &Bench{Cluster: cluster, Endpoints: []string{cluster.Members[0].Endpoint()}}
 	err = profiled(b, s.profileFile("first", firstMembers), func() error { return f.play(cluster) })
 	return f, err
 }
 
 func (f *firstSecond) play(cluster *Cluster) error {
-	ready, err := cluster.Usage()
+	ready, err := usageOf(cluster)
 	if err != nil {
 		return err
 	}
@@ -126,7 +126,7 @@ func (f *firstSecond) play(cluster *Cluster) error {
 		if responses.Add(1) == firstRequests {
 			f.requestsAfter = cluster.Startup + time.Since(began)
 			var used Usage
-			used, usageErr = cluster.Usage()
+			used, usageErr = usageOf(cluster)
 			f.loadCPU = used.CPU - ready.CPU
 		}
 		return err

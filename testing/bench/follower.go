@@ -21,7 +21,7 @@ func followerCatchUp(b *Bench) (Sample, error) {
 	if len(b.Cluster.Members) < 3 {
 		return Sample{}, errors.New("follower needs three members: --members 3")
 	}
-	at := slices.IndexFunc(b.Cluster.Members, func(m *Member) bool { return hostPort(m.ClientURL) == b.Endpoints[0] })
+	at := slices.IndexFunc(b.Cluster.Members, func(m *Member) bool { return m.Endpoint() == b.Endpoints[0] })
 	leader, follower := b.Cluster.Members[at], b.Cluster.Members[(at+1)%len(b.Cluster.Members)]
 	follower.Kill()
 	if err := putMissedEntries(leader); err != nil {
@@ -35,7 +35,7 @@ func followerCatchUp(b *Bench) (Sample, error) {
 	peak := before
 	for !follower.Healthy() {
 		if time.Since(began) > time.Minute {
-			return Sample{}, fmt.Errorf("%s has not caught up: %s", follower.Name, follower.process.LogTail())
+			return Sample{}, fmt.Errorf("%s has not caught up: %s", follower.Name, follower.Process.LogTail())
 		}
 		peak = max(peak, statusField(status, "RssAnon:"))
 		time.Sleep(5 * time.Millisecond)

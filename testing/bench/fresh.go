@@ -53,7 +53,7 @@ func fresh(name, about string, ops int64, load func(*Bench) (Load, error)) Case 
 
 // asItComes adds to what `measure` used up what the servers had used up when they were ready.
 func (b *Bench) asItComes(measure func() (Sample, error)) (Sample, error) {
-	start, err := b.Cluster.Usage()
+	start, err := usageOf(b.Cluster)
 	if err != nil {
 		return Sample{}, err
 	}
@@ -102,7 +102,7 @@ func freshFanOut(b *Bench) (Sample, error) {
 
 // idle: what a start takes, and what servers without clients take after the warm-up time.
 func idle(b *Bench) (Sample, error) {
-	start, err := b.Cluster.Usage()
+	start, err := usageOf(b.Cluster)
 	if err != nil {
 		return Sample{}, err
 	}
@@ -118,7 +118,7 @@ func idle(b *Bench) (Sample, error) {
 		{"ready after", "s", b.Cluster.Startup.Seconds()},
 		{"CPU until ready, per member", "s", start.CPU.Seconds() / members},
 		{"idle CPU, per member", "%", 100 * per(s.Usage.CPU.Seconds(), s.Elapsed.Seconds()) / members},
-		{"idle RSS, per member", "MiB", float64(b.Cluster.RSS()) / mib / members},
+		{"idle RSS, per member", "MiB", float64(rssOf(b.Cluster)) / mib / members},
 	}
 	return s, err
 }

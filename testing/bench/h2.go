@@ -8,7 +8,6 @@ import (
 	"errors"
 	"fmt"
 	"net"
-	"strings"
 	"sync"
 	"time"
 
@@ -317,6 +316,3 @@ func (c *H2Conn) received(s *H2Stream, data []byte, ended bool) {
 	}
 	s.partial = append(s.partial[:0], data...)
 }
-
-// hostPort strips the scheme of a URL.
-func hostPort(url string) string { return strings.TrimPrefix(url, "http://") }

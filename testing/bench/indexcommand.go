@@ -79,8 +79,8 @@ func (o *indexOptions) play(side Side) (t indexTurn, err error) {
 	t.peakMiB = float64(peak.stop()) / mib
 	indexBytes, err := sumMetrics(member.ClientURL, "etcdj_mvcc_index_bytes ")
 	t.indexMiB = float64(indexBytes) / mib
-	side.say("%s MiB after the load, at most %s MiB under the puts", figure(t.loadedMiB), figure(t.peakMiB))
-	return t, errors.Join(b.Cluster.exited(), err)
+	side.Say("%s MiB after the load, at most %s MiB under the puts", figure(t.loadedMiB), figure(t.peakMiB))
+	return t, errors.Join(b.Cluster.Exited(), err)
 }
 
 func indexSummary(all bySide[indexTurn], sides []Side) *summary {

@@ -15,6 +15,7 @@ import (
 
 	"dev.etcdj/testing/bench/corpus"
 	"dev.etcdj/testing/bench/replay"
+	"dev.etcdj/testing/launch"
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"go.uber.org/zap"
@@ -154,7 +155,7 @@ func (r *largeRun) run(side Side, save func() error) (err error) {
 	side.Quota = 256 << 30
 	// etcd keeps --snapshot-count entries in memory, and each entry of the load is a megabyte.
 	side.Flags = []string{"--snapshot-count", "500", "--snapshot-catchup-entries", "100"}
-	if r.cluster, err = StartCluster(side, 1, r.basePort, r.dataDir(side)); err != nil {
+	if r.cluster, err = launch.StartCluster(side, 1, r.basePort, r.dataDir(side)); err != nil {
 		return err
 	}
 	r.cluster.Keep, r.member = r.keep, r.cluster.Members[0]
@@ -188,7 +189,7 @@ func (r *largeRun) run(side Side, save func() error) (err error) {
 			err = nil
 		} else if err != nil {
 			r.column.note(r.step, "failed")
-			err = fmt.Errorf("%s, %s: %w", side.Name, r.step, errors.Join(err, r.cluster.exited()))
+			err = fmt.Errorf("%s, %s: %w", side.Name, r.step, errors.Join(err, r.cluster.Exited()))
 		}
 		if err = errors.Join(err, save()); err != nil || r.store == nil {
 			return err
@@ -263,7 +264,7 @@ func (r *largeRun) load(ctx context.Context) (err error) {
 	}
 	r.record("live pods", float64(r.store.Pods()))
 	r.record("time, s", time.Since(began).Seconds())
-	used, err := r.cluster.Usage()
+	used, err := usageOf(r.cluster)
 	if err != nil {
 		return err
 	}

@@ -64,11 +64,11 @@ func (r *largeRun) timeUnderLoad(ctx context.Context, work func() error) (time.D
 	var cpu time.Duration
 	played, err := r.play(ctx, func() error {
 		time.Sleep(time.Second) // the clients connect
-		before, err1 := r.cluster.Usage()
+		before, err1 := usageOf(r.cluster)
 		during.From = time.Now()
 		err2 := work()
 		during.To = time.Now()
-		after, err3 := r.cluster.Usage()
+		after, err3 := usageOf(r.cluster)
 		cpu = after.CPU - before.CPU
 		return errors.Join(err1, err2, err3)
 	})
@@ -113,7 +113,7 @@ func (r *largeRun) backup(ctx context.Context) error {
 	}
 	var size int64
 	if _, err := r.timeUnderLoad(ctx, func() (err error) {
-		size, err = save(hostPort(r.member.ClientURL), to)
+		size, err = save(r.member.Endpoint(), to)
 		return err
 	}); err != nil {
 		return err
@@ -166,11 +166,10 @@ func (r *largeRun) join(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	side := r.cluster.Side
-	side.Flags = append(slices.Clone(side.Flags), "--initial-cluster-state", "existing")
-	both := &Cluster{Side: side, Dir: r.cluster.Dir, Members: []*Member{r.member}}
-	learner := both.add(launch.Member{Name: "m1", DataDir: filepath.Join(both.Dir, "m1"),
+	both := &Cluster{Side: r.cluster.Side, Dir: r.cluster.Dir, Members: []*Member{r.member}}
+	learner := both.Add(launch.Identity{Name: "m1", DataDir: filepath.Join(both.Dir, "m1"),
 		ClientURL: fmt.Sprintf("http://127.0.0.1:%d", r.basePort+2), PeerURL: fmt.Sprintf("http://127.0.0.1:%d", r.basePort+3)})
+	learner.Joins = true
 	defer func() {
 		learner.Kill()
 		os.RemoveAll(learner.DataDir)
@@ -212,11 +211,11 @@ func (r *largeRun) replay(ctx context.Context) error {
 	var outside, during []replay.Period
 	var cpuOutside, cpuDuring time.Duration
 	measure := func(periods *[]replay.Period, cpu *time.Duration, work func() error) error {
-		before, err1 := r.cluster.Usage()
+		before, err1 := usageOf(r.cluster)
 		from := time.Now()
 		err2 := work()
 		*periods = append(*periods, replay.Period{From: from, To: time.Now()})
-		after, err3 := r.cluster.Usage()
+		after, err3 := usageOf(r.cluster)
 		*cpu += after.CPU - before.CPU
 		return errors.Join(err1, err2, err3)
 	}
@@ -264,14 +263,13 @@ func (r *largeRun) limitMemory(ctx context.Context) error {
 	bytes := max(file/4, 256*mib) / mib * mib
 	r.record("limit, MiB", float64(bytes)/mib)
 	r.member.Kill()
-	if r.limit, err = newMemoryLimit(r.cgroup, r.member.storeFile(), bytes); err != nil {
+	if r.limit, err = newMemoryLimit(r.cgroup, r.member.StoreFile(), bytes); err != nil {
 		return err
 	}
 	r.cluster.Side.Flags = []string{"--memory-limit", fmt.Sprint(bytes)}
-	command := r.cluster.Side.Command
-	r.cluster.Side.Command = inCgroup(r.limit.cgroup, command)
+	r.member.Cgroup = r.limit.cgroup
 	err = r.start(ctx)
-	r.cluster.Side.Command = command
+	r.member.Cgroup = ""
 	if err == nil && r.cgroup == "" {
 		r.column.note(r.step, "no cgroup: the bench evicted the store's file from the page cache whenever the member exceeded the limit")
 		err = r.limit.evictFrom(r.member.PID())

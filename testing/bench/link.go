@@ -3,8 +3,6 @@ package main
 import (
 	"flag"
 	"fmt"
-	"slices"
-	"strings"
 	"time"
 
 	"dev.etcdj/testing/link"
@@ -19,17 +17,6 @@ const (
 
 func startLink(port int, delay *link.Delay) (*link.Relay, error) {
 	return delay.Relay(fmt.Sprint(farAddress, ":", port), fmt.Sprint(nearAddress, ":", port))
-}
-
-// withJavaOption adds an option to those that the environment gives the launcher.
-func withJavaOption(env []string, option string) []string {
-	variable := "ETCDJ_JAVA_OPTIONS="
-	for _, entry := range env {
-		if strings.HasPrefix(entry, "ETCDJ_JAVA_OPTIONS=") {
-			variable = entry
-		}
-	}
-	return append(slices.Clone(env), variable+" "+option)
 }
 
 // linkCommand runs until it is killed, which loses what is under way.

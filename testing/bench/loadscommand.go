@@ -149,9 +149,9 @@ func (r *loadsRun) measureFresh(results loadsResults) error {
 		}
 		// A cluster that still compiles would slow the next turn.
 		if cluster := r.benches[side.Name].Cluster; round < r.rounds-1 || !slices.Contains(r.states, warmState) {
-			cluster.kill()
+			cluster.Kill()
 		} else {
-			_, err = cluster.awaitQuiet()
+			_, err = awaitQuiet(cluster)
 		}
 		return
 	}))
@@ -166,8 +166,8 @@ func (r *loadsRun) measureWarm(results loadsResults) (err error) {
 	for _, load := range r.loads {
 		results[load.name], err = alternate(&r.setup, r.rounds, func(side Side, _ int) (metered, error) {
 			m, err := r.play(side, warmState, load, r.warmScale)
-			if err == nil && !side.isEtcd() {
-				_, err = r.benches[side.Name].Cluster.awaitQuiet()
+			if err == nil && !isEtcd(side) {
+				_, err = awaitQuiet(r.benches[side.Name].Cluster)
 			}
 			return m, err
 		})
@@ -187,7 +187,7 @@ func (r *loadsRun) warm(side Side) error {
 	}
 	for _, load := range r.loads {
 		scale := r.warmupScale
-		if side.isEtcd() || load.clients == 1 {
+		if isEtcd(side) || load.clients == 1 {
 			scale /= 10
 		}
 		if _, err := r.play(side, "warm-up", load, scale); err != nil {
@@ -200,7 +200,7 @@ func (r *loadsRun) warm(side Side) error {
 		return err
 	}
 	defer c.close()
-	return errors.Join(dropHistory(c[0], "none"), failure(b.Cluster.awaitQuiet()))
+	return errors.Join(dropHistory(c[0], "none"), failure(awaitQuiet(b.Cluster)))
 }
 
 func (r *loadsRun) play(side Side, state string, load publishedLoad, scale float64) (m metered, err error) {
@@ -217,7 +217,7 @@ func (r *loadsRun) play(side Side, state string, load publishedLoad, scale float
 		return c.send(max(1, int(scale*float64(load.requests))), load.clients, load.call)
 	})
 	if err == nil {
-		side.say("%s, %s: %s", state, load.name, m)
+		side.Say("%s, %s: %s", state, load.name, m)
 	}
 	if side.Name == us {
 		r.ourFailures.merge(m.failures)
@@ -243,7 +243,7 @@ func (r *loadsRun) report(state string, results loadsResults) error {
 	costs := func(sides []Side) *summary {
 		s := of("CPU per request, µs", sides, metered.cpuMicros, false)
 		// Goroutines move between threads, so the busiest thread of etcd bounds nothing.
-		for _, side := range slices.DeleteFunc(slices.Clone(sides), Side.isEtcd) {
+		for _, side := range slices.DeleteFunc(slices.Clone(sides), isEtcd) {
 			s.rows[0] = append(s.rows[0], "busiest thread of "+side.Name)
 			for i, load := range r.loads {
 				s.rows[1+i] = append(s.rows[1+i], busiestThread(results[load.name][side.Name]))

@@ -15,10 +15,10 @@ import (
 	"os"
 	"slices"
 	"strings"
-	"syscall"
 	"time"
 
 	"dev.etcdj/testing/bench/neighbour"
+	"dev.etcdj/testing/launch"
 )
 
 const (
@@ -27,6 +27,14 @@ const (
 	baseline = "baseline" // another build of etcd-j, or the same with other flags
 	control  = "control"  // a second cluster of etcd
 )
+
+type (
+	Side    = launch.Side
+	Cluster = launch.Cluster
+	Member  = launch.Member
+)
+
+func isEtcd(s Side) bool { return s.Name == theirs || s.Name == control }
 
 // options are the command line of the cases.
 type options struct {
@@ -195,22 +203,6 @@ func parse() (o options, err error) {
 	return o, err
 }
 
-// checkDisk refuses a folder in memory, where an fsync costs nothing.
-func checkDisk(folder string) error {
-	if err := os.MkdirAll(folder, 0o755); err != nil {
-		return err
-	}
-	var fs syscall.Statfs_t
-	if err := syscall.Statfs(folder, &fs); err != nil {
-		return err
-	}
-	const tmpfs, ramfs = 0x01021994, 0x858458f6
-	if fs.Type == tmpfs || fs.Type == ramfs {
-		return fmt.Errorf("%s lies in memory: name a folder on a disk with --folder", folder)
-	}
-	return nil
-}
-
 func compare(o options) error {
 	var reports, tables strings.Builder
 	var headlines []comparison
@@ -264,7 +256,7 @@ func (o *options) notes(rows []*Row) (notes string, controlFailed bool) {
 }
 
 func (o *setup) newBench(side Side, members int) (*Bench, error) {
-	cluster, err := StartCluster(side, members, o.basePort+side.portOffset, o.dataDir(side))
+	cluster, err := launch.StartCluster(side, members, o.basePort, o.dataDir(side))
 	if err != nil {
 		return nil, err
 	}

@@ -10,6 +10,7 @@ import (
 
 	"dev.etcdj/testing/bench/neighbour"
 	"dev.etcdj/testing/bench/replay"
+	"dev.etcdj/testing/launch"
 )
 
 const (
@@ -93,7 +94,7 @@ func neighboursCommand(args []string) error {
 		}
 	}
 	return o.judge(title, t, page, func(side Side) (checks []replay.Check, err error) {
-		side.Command = inCgroup(cgroup, side.Command)
+		side.Command = launch.InCgroup(cgroup, side.Command)
 		all := make([]beside, len(kinds))
 		for i, kind := range kinds {
 			all[i] = beside{kind: kind, percent: percent, limited: cpus > 0}

@@ -121,8 +121,8 @@ func (o *ordinaryOptions) runOn(side Side, work ordinary.Work, reference ordinar
 	c := &ordinaryCluster{Cluster: b.Cluster}
 	peak := watchPeakOf(c.anonymousBytes)
 	withTLS := map[string]string{}
-	for i, endpoint := range c.secureEndpoints() {
-		withTLS[hostPort(c.Members[i].ClientURL)] = endpoint
+	for i, endpoint := range c.SecureEndpoints() {
+		withTLS[c.Members[i].Endpoint()] = endpoint
 	}
 	result, err = work.Run(ordinary.Cluster{Endpoints: b.Endpoints, TLSEndpoints: withTLS, TakeAway: c.takeAway, SnapshotsReceived: snapshotsReceived}, reference)
 	peakMiB = peak.stop() / mib
@@ -132,7 +132,7 @@ func (o *ordinaryOptions) runOn(side Side, work ordinary.Work, reference ordinar
 			fmt.Fprintf(os.Stderr, "  %7.2f s  %s\n", step.Took.Seconds(), step.Name)
 		}
 	}
-	return result, peakMiB, errors.Join(err, c.exited())
+	return result, peakMiB, errors.Join(err, c.Exited())
 }
 
 type ordinaryCluster struct {
@@ -151,13 +151,13 @@ func (c *ordinaryCluster) anonymousBytes() (most uint64) {
 }
 
 func (c *ordinaryCluster) takeAway(endpoint string, kill bool) (bringBack func() error) {
-	m := c.Members[slices.IndexFunc(c.Members, func(m *Member) bool { return hostPort(m.ClientURL) == endpoint })]
+	m := c.At(endpoint)
 	resume := m.Start
 	if kill {
 		m.Kill()
 	} else {
-		err := m.process.Signal(syscall.SIGSTOP)
-		resume = func() error { return errors.Join(err, m.process.Signal(syscall.SIGCONT)) }
+		err := m.Process.Signal(syscall.SIGSTOP)
+		resume = func() error { return errors.Join(err, m.Process.Signal(syscall.SIGCONT)) }
 	}
 	return func() error {
 		c.starting.Lock()

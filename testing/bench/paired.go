@@ -54,9 +54,9 @@ func (s *setup) sidesOf(round int) []Side {
 
 // cacheStores reads the members' stores into the page cache. Some hosts evict idle pages although memory
 // is free, so a side that has waited for its turn would otherwise stall on page faults.
-func (c *Cluster) cacheStores() error {
+func cacheStores(c *Cluster) error {
 	for _, m := range c.Members {
-		if err := cache(m.storeFile()); err != nil {
+		if err := cache(m.StoreFile()); err != nil {
 			return err
 		}
 	}
@@ -65,12 +65,12 @@ func (c *Cluster) cacheStores() error {
 
 // awaitQuiet waits until the members have done the work that their turn left, such as compiling, so
 // that it does not slow the next turn. It returns their usage then, or after at most a turn's length.
-func (c *Cluster) awaitQuiet() (Usage, error) {
-	now, err := c.Usage()
+func awaitQuiet(c *Cluster) (Usage, error) {
+	now, err := usageOf(c)
 	for began := time.Now(); err == nil && time.Since(began) < turnLength; {
 		before := now
 		time.Sleep(250 * time.Millisecond)
-		if now, err = c.Usage(); now.CPU-before.CPU <= clockTick*time.Duration(len(c.Members)) {
+		if now, err = usageOf(c); now.CPU-before.CPU <= clockTick*time.Duration(len(c.Members)) {
 			break
 		}
 	}

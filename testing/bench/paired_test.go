@@ -63,7 +63,7 @@ func TestOnlyEtcdJGetsWhatIsTried(t *testing.T) {
 	}
 	var got []string
 	for _, side := range s.sides {
-		got = append(got, fmt.Sprint(side.Name, side.Command, side.Env, side.portOffset))
+		got = append(got, fmt.Sprint(side.Name, side.Command, side.Env, side.PortOffset))
 	}
 	want := []string{"etcd[e] [] 0", "control[e] [] 30", "baseline[j] [ETCDJ_JAVA_OPTIONS=-Xa] 60", "etcd-j[j --c] [ETCDJ_JAVA_OPTIONS=-Xa -Xb] 90"}
 	if !slices.Equal(got, want) {
@@ -95,23 +95,23 @@ func TestCacheStoresReadsEvictedStoresBack(t *testing.T) {
 	cluster := &Cluster{Members: []*Member{{}, {}}}
 	for _, m := range cluster.Members {
 		m.DataDir = t.TempDir()
-		if err := os.MkdirAll(filepath.Dir(m.storeFile()), 0o700); err != nil {
+		if err := os.MkdirAll(filepath.Dir(m.StoreFile()), 0o700); err != nil {
 			t.Fatal(err)
 		}
-		file, err := os.Create(m.storeFile())
+		file, err := os.Create(m.StoreFile())
 		if err != nil {
 			t.Fatal(err)
 		}
 		_, err = file.Write(make([]byte, mib))
-		if err := errors.Join(err, file.Sync(), file.Close(), (&memoryLimit{file: m.storeFile()}).dropCache()); err != nil {
+		if err := errors.Join(err, file.Sync(), file.Close(), (&memoryLimit{file: m.StoreFile()}).dropCache()); err != nil {
 			t.Fatal(err)
 		}
 	}
-	if err := cluster.cacheStores(); err != nil {
+	if err := cacheStores(cluster); err != nil {
 		t.Fatal(err)
 	}
 	for i, m := range cluster.Members {
-		if cached, err := (&memoryLimit{file: m.storeFile()}).cachedBytes(); cached != mib || err != nil {
+		if cached, err := (&memoryLimit{file: m.StoreFile()}).cachedBytes(); cached != mib || err != nil {
 			t.Errorf("member %d has %d of %d bytes in the page cache: %v", i, cached, mib, err)
 		}
 	}

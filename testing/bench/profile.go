@@ -79,7 +79,7 @@ func jcmd(pid int, command ...string) ([]byte, error) {
 
 func (b *Bench) leader() *Member {
 	for _, m := range b.Cluster.Members {
-		if hostPort(m.ClientURL) == b.Endpoints[0] {
+		if m.Endpoint() == b.Endpoints[0] {
 			return m
 		}
 	}

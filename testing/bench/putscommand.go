@@ -45,7 +45,7 @@ func putsCommand(args []string) error {
 	all, err := alternate(s, s.rounds, func(side Side, _ int) (metered, error) {
 		m, err := playPuts(benches[side.Name], s.profileFile("puts", putsMembers))
 		if err == nil {
-			side.say("%s", m)
+			side.Say("%s", m)
 		}
 		return m, err
 	})
@@ -71,17 +71,17 @@ func warmForPuts(b *Bench, side Side) error {
 	}
 	defer c.close()
 	turns := putsWarmupTurns
-	if side.isEtcd() {
+	if isEtcd(side) {
 		turns = 1
 	}
 	put := putsBelow(putsPrefix, putsKeys, valueBytes)
 	return errors.Join(c.send(putsKeys, putsClients, put).firstError,
 		c.sendFor(time.Duration(turns)*putsTurn, putsClients, scattered(put)).firstError,
-		dropHistory(c[0], "none"), failure(b.Cluster.awaitQuiet()))
+		dropHistory(c[0], "none"), failure(awaitQuiet(b.Cluster)))
 }
 
 func playPuts(b *Bench, profile string) (metered, error) {
-	if err := b.Cluster.cacheStores(); err != nil {
+	if err := cacheStores(b.Cluster); err != nil {
 		return metered{}, err
 	}
 	c, err := connect(putsConnections, b.Endpoints...)
@@ -92,7 +92,7 @@ func playPuts(b *Bench, profile string) (metered, error) {
 	m, err := b.meterThreads(profile, func() counted {
 		return c.sendFor(putsTurn, putsClients, scattered(putsBelow(putsPrefix, putsKeys, valueBytes)))
 	})
-	return m, errors.Join(err, dropHistory(c[0], "none"), failure(b.Cluster.awaitQuiet()))
+	return m, errors.Join(err, dropHistory(c[0], "none"), failure(awaitQuiet(b.Cluster)))
 }
 
 func putsSummary(all bySide[metered], sides []Side) *summary {

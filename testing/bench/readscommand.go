@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"dev.etcdj/testing/bench/replay"
+	"dev.etcdj/testing/launch"
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 )
 
@@ -114,7 +115,7 @@ func (o *readsOptions) measureReads(side Side) (medians []float64, err error) {
 }
 
 func (o *readsOptions) medianRead(endpoint string) (float64, error) {
-	conn, err := dial(endpoint)
+	conn, err := launch.Dial(endpoint)
 	if err != nil {
 		return 0, err
 	}

@@ -14,6 +14,7 @@ import (
 
 	"dev.etcdj/testing/bench/corpus"
 	"dev.etcdj/testing/bench/replay"
+	"dev.etcdj/testing/launch"
 )
 
 // replayOptions are the command line of the Kubernetes replay.
@@ -232,7 +233,7 @@ func (o *replayOptions) startCluster(side Side, members, nodes int) (b *Bench, c
 	config = o.config
 	config.Size = o.size(nodes)
 	side.Secure, side.Flags, side.Quota = o.tls, nil, 64<<30
-	side.LogsCollector = !side.isEtcd()
+	side.LogsCollector = !isEtcd(side)
 	cluster := time.Now().Format("20060102-150405.000") // a backup URL serves one cluster only
 	for _, flag := range o.memberFlags {
 		side.Flags = append(side.Flags, strings.ReplaceAll(flag, "{cluster}", cluster))
@@ -242,7 +243,7 @@ func (o *replayOptions) startCluster(side Side, members, nodes int) (b *Bench, c
 	side.Command = slices.Concat([]string{"nice", "-n", strconv.Itoa(o.nice)}, side.Command)
 	pki := o.dataDir(side) + "-pki"
 	if o.tls {
-		if side.PKI, err = newCertificate(pki); err != nil {
+		if side.PKI, err = launch.NewCertificate(pki); err != nil {
 			return nil, config, nil, err
 		}
 		config.TLS = side.PKI.Client

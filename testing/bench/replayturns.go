@@ -54,7 +54,7 @@ func (o *replayOptions) playTurns() (r replayResults, err error) {
 	play := func(rounds int, turn func(*stage) (played, error)) (bySide[played], error) {
 		return alternate(&o.setup, rounds, func(side Side, _ int) (played, error) {
 			s := stages[side.Name]
-			if err := s.bench.Cluster.cacheStores(); err != nil {
+			if err := cacheStores(s.bench.Cluster); err != nil {
 				return played{}, err
 			}
 			return turn(s)
@@ -76,12 +76,12 @@ func (o *replayOptions) playTurns() (r replayResults, err error) {
 	if err == nil && o.capacitySteps > 0 {
 		r.capacity, err = alternate(&o.setup, repeats, func(side Side, _ int) (capacity, error) {
 			s := stages[side.Name]
-			if err := s.bench.Cluster.cacheStores(); err != nil {
+			if err := cacheStores(s.bench.Cluster); err != nil {
 				return capacity{}, err
 			}
 			c, err := s.findCapacity(o.nodes[0], inDuration(o.step))
 			if err == nil {
-				_, err = s.bench.Cluster.awaitQuiet()
+				_, err = awaitQuiet(s.bench.Cluster)
 			}
 			return c, err
 		})
@@ -105,14 +105,14 @@ func (o *replayOptions) warmInTurns(stages map[string]*stage) (bySide[played], e
 	for later := max(o.warmup, etcdWarmup).Truncate(warmupTurn); later >= 0; later -= warmupTurn {
 		for _, side := range o.sides {
 			length := o.warmup - later
-			if side.isEtcd() {
+			if isEtcd(side) {
 				length = etcdWarmup - later
 			}
 			if length <= 0 {
 				continue
 			}
 			s := stages[side.Name]
-			if err := s.bench.Cluster.cacheStores(); err != nil {
+			if err := cacheStores(s.bench.Cluster); err != nil {
 				return nil, fmt.Errorf("%s: %w", side.Name, err)
 			}
 			round := o.roundOf(0, min(length, warmupTurn))
@@ -159,10 +159,10 @@ func (s *stage) turn(name string, round replay.Round, begin func(*played) error)
 		return func() { atEnd, measuring = stop() }
 	}
 	result, err := s.plane.Play(context.Background(), round)
-	if err = errors.Join(s.bench.Cluster.exited(), err, measuring); err != nil {
+	if err = errors.Join(s.bench.Cluster.Exited(), err, measuring); err != nil {
 		return p, fmt.Errorf("%s: %w", name, err)
 	}
-	quiet, err := s.bench.Cluster.awaitQuiet()
+	quiet, err := awaitQuiet(s.bench.Cluster)
 	p.Result, p.cpuAfter = result, quiet.CPU-atEnd.CPU
 	s.log(name, p)
 	return p, err
@@ -174,21 +174,21 @@ func (s *stage) meter(p *played) (stop func() (Usage, error)) {
 	stopCounts := func() (kernelCounts, error) { return kernelCounts{}, nil }
 	if s.counts {
 		var err error
-		if stopCounts, err = cluster.startCounts(); err != nil {
+		if stopCounts, err = startCounts(cluster); err != nil {
 			return func() (Usage, error) { return Usage{}, err }
 		}
 	}
-	servers, err1 := cluster.Usage()
+	servers, err1 := usageOf(cluster)
 	generator, err2 := processUsage(os.Getpid())
-	collected, err7 := cluster.collections()
+	collected, err7 := collectionsOf(cluster)
 	return func() (Usage, error) {
-		serversAfter, err3 := cluster.Usage()
+		serversAfter, err3 := usageOf(cluster)
 		generatorAfter, err4 := processUsage(os.Getpid())
 		p.servers, p.generatorCPU = serversAfter.Minus(servers), generatorAfter.CPU-generator.CPU
 		var err5, err6 error
 		p.counts, err5 = stopCounts()
 		p.diskBytes, err6 = allocated(cluster.Dir)
-		collectedAfter, err8 := cluster.collections()
+		collectedAfter, err8 := collectionsOf(cluster)
 		p.collections = collectedAfter.minus(collected)
 		return serversAfter, errors.Join(err1, err2, err3, err4, err5, err6, err7, err8)
 	}

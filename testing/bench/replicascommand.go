@@ -84,7 +84,7 @@ func replicasCommand(args []string) error {
 }
 
 func (o *replicasOptions) start(c *twoSites, fourth string, portOffset int) (err error) {
-	c.Side.Name, c.Side.portOffset = fourth, portOffset
+	c.Side.Name, c.Side.PortOffset = fourth, portOffset
 	c.Dir = o.dataDir(c.Side)
 	if err := errors.Join(os.RemoveAll(c.Dir), os.MkdirAll(c.Dir, 0o755)); err != nil {
 		return err
@@ -110,7 +110,7 @@ func (o *replicasOptions) start(c *twoSites, fourth string, portOffset int) (err
 	if err != nil {
 		return err
 	}
-	c.Side.say("warming up")
+	c.Side.Say("warming up")
 	c.merge(c.toLeader.send(o.warmPuts, 20, putsBelow("/small/", 1000, valueBytes)).failures)
 	c.merge(c.toLeader.send(o.warmPuts/20, 1, putsBelow("/small/", 1000, valueBytes)).failures)
 	return nil
@@ -119,23 +119,23 @@ func (o *replicasOptions) start(c *twoSites, fourth string, portOffset int) (err
 // addAt adds a member of the site whose host name is `site`, without starting it.
 func (c *twoSites) addAt(site, other string, port int) (*Member, error) {
 	name := fmt.Sprint("m", len(c.Members))
-	m := c.add(launch.Member{Name: name, DataDir: filepath.Join(c.Dir, name),
+	m := c.Add(launch.Identity{Name: name, DataDir: filepath.Join(c.Dir, name),
 		ClientURL: fmt.Sprintf("http://%s:%d", nearAddress, port), PeerURL: fmt.Sprintf("http://site-%s:%d", site, port+1)})
-	m.proxiedURL, m.hostsFile = fmt.Sprintf("http://%s:%d", nearAddress, port+1), filepath.Join(c.Dir, "hosts-"+site)
-	proxy, err := startLink(port+1, &c.peerDelay)
+	m.ProxiedURL, m.HostsFile = fmt.Sprintf("http://%s:%d", nearAddress, port+1), filepath.Join(c.Dir, "hosts-"+site)
+	proxy, err := startLink(port+1, &c.PeerDelay)
 	if err != nil {
 		return nil, err
 	}
-	c.proxies = append(c.proxies, proxy)
+	c.Proxies = append(c.Proxies, proxy)
 	hosts := fmt.Sprintf("%s localhost site-%s\n%s site-%s\n", nearAddress, site, farAddress, other)
-	return m, os.WriteFile(m.hostsFile, []byte(hosts), 0o644)
+	return m, os.WriteFile(m.HostsFile, []byte(hosts), 0o644)
 }
 
 func (c *twoSites) join(port int, asReplica bool) (err error) {
 	if c.fourth, err = c.addAt("b", "a", port); err != nil {
 		return err
 	}
-	c.fourth.joins, c.fourth.flags = true, []string{fmt.Sprint("--replica=", asReplica)}
+	c.fourth.Joins, c.fourth.Flags = true, []string{fmt.Sprint("--replica=", asReplica)}
 	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
 	defer cancel()
 	// The leader refuses until it has been connected to all members for five seconds.
@@ -144,7 +144,7 @@ func (c *twoSites) join(port int, asReplica bool) (err error) {
 	}
 	// The new member asks any other for the membership. After a linearizable read, each has applied the change.
 	for _, m := range c.Members[:siteVoters] {
-		err = errors.Join(err, failure(m.revision(ctx, false)))
+		err = errors.Join(err, failure(revisionOf(ctx, m, false)))
 	}
 	if err := errors.Join(err, c.fourth.Start()); err != nil {
 		return err
@@ -154,11 +154,11 @@ func (c *twoSites) join(port int, asReplica bool) (err error) {
 
 // settle returns when the fourth member has caught up, and the members are quiet.
 func (c *twoSites) settle() error {
-	revision, err := c.Members[0].revision(context.Background(), false)
+	revision, err := revisionOf(context.Background(), c.Members[0], false)
 	if err == nil && c.fourth != nil {
-		err = c.fourth.awaitRevision(revision)
+		err = awaitRevision(c.fourth, revision)
 	}
-	return errors.Join(err, failure(c.awaitQuiet()))
+	return errors.Join(err, failure(awaitQuiet(c.Cluster)))
 }
 
 func (o *replicasOptions) compareLatency(none, learner, replica *twoSites) (*table, []replay.Check, error) {
@@ -193,21 +193,21 @@ func (o *replicasOptions) medianPut(condition replicaCondition) (float64, error)
 	c, put := condition.sites, putsBelow("/small/", 1000, valueBytes)
 	var err error
 	if condition.far {
-		c.peerDelay.Set(o.roundTrip)
+		c.PeerDelay.Set(o.roundTrip)
 	}
 	if condition.isPaused {
-		err = c.fourth.process.Signal(syscall.SIGSTOP)
+		err = c.fourth.Process.Signal(syscall.SIGSTOP)
 	}
 	var millis []float64
 	c.merge(c.toLeader.send(o.puts, 1, func(ctx context.Context, client *clientv3.Client, n int) error {
 		defer func(sent time.Time) { millis = append(millis, inMillis(time.Since(sent))) }(time.Now())
 		return put(ctx, client, n)
 	}).failures)
-	c.peerDelay.Set(0)
+	c.PeerDelay.Set(0)
 	if condition.isPaused {
-		err = errors.Join(err, c.fourth.process.Signal(syscall.SIGCONT))
+		err = errors.Join(err, c.fourth.Process.Signal(syscall.SIGCONT))
 	}
-	c.Side.say("%s: %.3f ms", condition.name, median(millis))
+	c.Side.Say("%s: %.3f ms", condition.name, median(millis))
 	return median(millis), errors.Join(err, c.settle())
 }
 
@@ -232,7 +232,7 @@ func (o *replicasOptions) leaderShare(c *twoSites, serving []*Member) (float64, 
 	const watched, conns = "/watched", 9
 	var endpoints []string
 	for _, m := range serving {
-		endpoints = append(endpoints, hostPort(m.ClientURL))
+		endpoints = append(endpoints, m.Endpoint())
 	}
 	shape := WatchShape{Request: func(int) *pb.WatchCreateRequest { return &pb.WatchCreateRequest{Key: []byte(watched)} }}
 	if len(serving) > 0 {
@@ -269,7 +269,7 @@ func (o *replicasOptions) leaderShare(c *twoSites, serving []*Member) (float64, 
 func (c *twoSites) leader() (*Member, error) {
 	endpoints, err := c.Endpoints()
 	for _, m := range c.Members {
-		if err == nil && hostPort(m.ClientURL) == endpoints[0] {
+		if err == nil && m.Endpoint() == endpoints[0] {
 			return m, nil
 		}
 	}

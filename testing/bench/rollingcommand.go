@@ -10,6 +10,7 @@ import (
 	"syscall"
 	"time"
 
+	"dev.etcdj/testing/launch"
 	clientv3 "go.etcd.io/etcd/client/v3"
 )
 
@@ -52,7 +53,7 @@ func rollingCommand(args []string) error {
 		side.Secure, side.PKI = true, certificate
 		r, err := o.play(side)
 		if err == nil {
-			side.say("%d leases expired, %d given up, longest start %.1f s", r.expired, r.givenUp, r.longestStart.Seconds())
+			side.Say("%d leases expired, %d given up, longest start %.1f s", r.expired, r.givenUp, r.longestStart.Seconds())
 		}
 		return r, err
 	})
@@ -68,7 +69,7 @@ func rollingCommand(args []string) error {
 }
 
 func (o *rollingOptions) play(side Side) (r rolled, err error) {
-	cluster, err := StartCluster(side, rollingMembers, o.basePort+side.portOffset, o.dataDir(side))
+	cluster, err := launch.StartCluster(side, rollingMembers, o.basePort, o.dataDir(side))
 	if err != nil {
 		return r, err
 	}
@@ -76,8 +77,8 @@ func (o *rollingOptions) play(side Side) (r rolled, err error) {
 	defer func() {
 		cluster.Stop()
 		for _, m := range cluster.Members {
-			if m.cgroup != "" {
-				err = errors.Join(err, os.Remove(m.cgroup))
+			if m.Cgroup != "" {
+				err = errors.Join(err, os.Remove(m.Cgroup))
 			}
 		}
 	}()
@@ -95,7 +96,7 @@ func (o *rollingOptions) play(side Side) (r rolled, err error) {
 		return r, err
 	}
 	for _, m := range order {
-		took, err := restartUntilHealthy(m)
+		took, err := restartUntilHealthy(cluster, m)
 		if err != nil {
 			return r, err
 		}
@@ -103,7 +104,7 @@ func (o *rollingOptions) play(side Side) (r rolled, err error) {
 	}
 	// A new leader gives each lease its whole TTL, and an election timeout.
 	time.Sleep(2 * time.Duration(o.ttl+1) * time.Second)
-	used, err := cluster.Usage()
+	used, err := usageOf(cluster)
 	if err != nil {
 		return r, err
 	}
@@ -122,10 +123,10 @@ func (o *rollingOptions) limit(cluster *Cluster) (err error) {
 		return nil
 	}
 	for _, m := range cluster.Members {
-		if m.cgroup, err = newCPUQuota(o.cgroup, o.cpus); err != nil {
+		if m.Cgroup, err = newCPUQuota(o.cgroup, o.cpus); err != nil {
 			return fmt.Errorf("--cpus cannot make its cgroup; name a delegated one with --cgroup: %w", err)
 		}
-		if err := moveToCgroup(m.cgroup, m.PID()); err != nil {
+		if err := moveToCgroup(m.Cgroup, m.PID()); err != nil {
 			return err
 		}
 	}
@@ -135,25 +136,21 @@ func (o *rollingOptions) limit(cluster *Cluster) (err error) {
 func followersFirst(cluster *Cluster) (order []*Member, err error) {
 	endpoints, err := cluster.Endpoints()
 	for i := len(endpoints) - 1; i >= 0; i-- {
-		for _, m := range cluster.Members {
-			if hostPort(m.ClientURL) == endpoints[i] {
-				order = append(order, m)
-			}
-		}
+		order = append(order, cluster.At(endpoints[i]))
 	}
 	return order, err
 }
 
 // restartUntilHealthy returns the time from the start.
-func restartUntilHealthy(m *Member) (time.Duration, error) {
-	if err := m.process.Stop(syscall.SIGTERM, serveAgainLimit); err != nil {
+func restartUntilHealthy(cluster *Cluster, m *Member) (time.Duration, error) {
+	if err := m.Process.Stop(syscall.SIGTERM, serveAgainLimit); err != nil {
 		return 0, err
 	}
 	began := time.Now()
 	if err := m.Start(); err != nil {
 		return 0, err
 	}
-	err := m.cluster.AwaitReady(serveAgainLimit)
+	err := cluster.AwaitReady(serveAgainLimit)
 	return time.Since(began), err
 }
 
@@ -169,7 +166,7 @@ type leaseHolders struct {
 func holdLeases(cluster *Cluster, count, ttl int) (*leaseHolders, error) {
 	h := &leaseHolders{}
 	for range count {
-		one, err := connectAs(clientv3.Config{TLS: cluster.Side.PKI.Client}, 1, cluster.secureEndpoints()...)
+		one, err := connectAs(clientv3.Config{TLS: cluster.Side.PKI.Client}, 1, cluster.SecureEndpoints()...)
 		if err != nil {
 			return h, err
 		}

@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"dev.etcdj/testing/launch"
 	"go.etcd.io/etcd/api/v3/authpb"
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"golang.org/x/net/http2/hpack"
@@ -47,7 +48,7 @@ const moreByToken = "CPU of a put more than without users"
 
 // tokenPuts are puts of a user who may write a range that holds the keys.
 func tokenPuts(b *Bench) (Sample, error) {
-	conn, err := dial(b.Endpoints[0])
+	conn, err := launch.Dial(b.Endpoints[0])
 	if err != nil {
 		return Sample{}, err
 	}
@@ -116,14 +117,14 @@ func tlsPuts(b *Bench) (Sample, error) {
 	plain := func() (Load, error) { return puts(100)(b) }
 	return b.beside("CPU of a put more than without TLS", plain, func() (Load, error) {
 		load, err := plain()
-		load.Endpoints = b.Cluster.secureEndpoints()
+		load.Endpoints = b.Cluster.SecureEndpoints()
 		return load, err
 	})
 }
 
 // handshakes connects and leaves, again and again, each time as somebody new.
 func handshakes(b *Bench) (Sample, error) {
-	endpoints := b.Cluster.secureEndpoints()
+	endpoints := b.Cluster.SecureEndpoints()
 	shake := func(until time.Time) (latency Histogram, failed error) {
 		for i := 0; time.Now().Before(until) && failed == nil; i++ {
 			since := time.Now()

@@ -12,6 +12,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"dev.etcdj/testing/launch"
 )
 
 // setup is the part of the command line that all comparisons share.
@@ -126,7 +128,7 @@ func (s *setup) registerSides(flags *flag.FlagSet) (choose func() error) {
 	add := func(name, command string, env ...string) {
 		side := Side{Name: name, Command: strings.Fields(command), Env: env}
 		if s.paired {
-			side.portOffset = portsPerSide * len(s.sides)
+			side.PortOffset = portsPerSide * len(s.sides)
 		}
 		s.sides = append(s.sides, side)
 	}
@@ -213,12 +215,12 @@ func (s *setup) prepare() (err error) {
 	if s.folder, err = filepath.Abs(s.folder); err != nil {
 		return err
 	}
-	return checkDisk(s.folder)
+	return launch.CheckDisk(s.folder)
 }
 
 // dataDir depends on the ports, so that runs at the same time do not delete each other's data.
 func (s *setup) dataDir(side Side) string {
-	return filepath.Join(s.folder, fmt.Sprint("data-", s.basePort+side.portOffset))
+	return filepath.Join(s.folder, fmt.Sprint("data-", s.basePort+side.PortOffset))
 }
 
 func numbers(flagName, list string, lowest, highest int) (all []int, err error) {

@@ -77,7 +77,7 @@ func (b *Bench) atSize(keys int64, load func() error) (Sample, error) {
 	s.Extras = []Extra{
 		{Name: "load rate", Unit: "puts/s", Value: per(float64(keys), s.Elapsed.Seconds())},
 		{Name: "p99 of 100 clients' puts then", Unit: "ms", Value: inMillis(latency.Quantile(0.99))},
-		{Name: "RSS after the load, per member", Unit: "MiB", Value: float64(b.Cluster.RSS()) / mib / members},
+		{Name: "RSS after the load, per member", Unit: "MiB", Value: float64(rssOf(b.Cluster)) / mib / members},
 	}
 	victim := b.leader()
 	for _, kind := range []string{"snap/db", "snap", "wal"} {
@@ -108,7 +108,7 @@ func restart(m *Member, keys int64) (time.Duration, error) {
 	}
 	for !m.Healthy() {
 		if time.Since(began) > 2*time.Minute {
-			return 0, fmt.Errorf("not healthy two minutes after the kill: %s", m.process.LogTail())
+			return 0, fmt.Errorf("not healthy two minutes after the kill: %s", m.Process.LogTail())
 		}
 		time.Sleep(5 * time.Millisecond)
 	}

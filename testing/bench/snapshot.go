@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 	"time"
 
+	"dev.etcdj/testing/launch"
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 )
 
@@ -33,7 +34,7 @@ func bigSnapshot(b *Bench) (Sample, error) {
 		return Sample{}, err
 	}
 	time.Sleep(time.Duration(b.StoreMB) * diskRestPerMB)
-	if err := cache(b.leader().storeFile()); err != nil {
+	if err := cache(b.leader().StoreFile()); err != nil {
 		return Sample{}, err
 	}
 	d, err := b.startBadDay("background", 100)
@@ -70,7 +71,7 @@ func cache(path string) error {
 }
 
 func save(endpoint string, to io.Writer) (size int64, err error) {
-	conn, err := dial(endpoint)
+	conn, err := launch.Dial(endpoint)
 	if err != nil {
 		return 0, err
 	}

@@ -6,6 +6,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"dev.etcdj/testing/launch"
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"golang.org/x/sync/errgroup"
 	"google.golang.org/grpc/codes"
@@ -36,7 +37,7 @@ func squeeze(b *Bench) (Sample, error) {
 	end := time.Now().Add(squeezeFor)
 	for i := range squeezeWriters + squeezeListers {
 		clients.Go(func() error {
-			conn, err := dial(b.Endpoints[0])
+			conn, err := launch.Dial(b.Endpoints[0])
 			if err != nil {
 				return err
 			}

@@ -44,7 +44,7 @@ func (o *replayOptions) openStage(side Side, nodes int) (*stage, error) {
 	s := &stage{replayOptions: o, bench: b, endpoints: config.Endpoints}
 	s.say("filling the store for %s", o.title(o.members[0], nodes))
 	if s.plane, err = replay.Open(context.Background(), config); err != nil {
-		err = errors.Join(b.Cluster.exited(), err)
+		err = errors.Join(b.Cluster.Exited(), err)
 		stop()
 		return nil, err
 	}
@@ -56,7 +56,7 @@ func (o *replayOptions) openStage(side Side, nodes int) (*stage, error) {
 }
 
 func (s *stage) say(format string, args ...any) {
-	s.bench.Cluster.Side.say(format, args...)
+	s.bench.Cluster.Side.Say(format, args...)
 }
 
 // lead is how long the load runs before a round's measurement. Writes that fail in it count too.
@@ -74,7 +74,7 @@ func (s *stage) playRound(name string, round replay.Round) (*replay.Result, erro
 		round.Measure = func() func() { return func() {} }
 	}
 	r, err := s.plane.Play(context.Background(), round)
-	if err = errors.Join(s.bench.Cluster.exited(), err); err != nil {
+	if err = errors.Join(s.bench.Cluster.Exited(), err); err != nil {
 		return nil, fmt.Errorf("%s: %w", name, err)
 	}
 	p := played{Result: r}
@@ -117,7 +117,7 @@ func (s *stage) tidy(prefix string) error {
 		if err == nil {
 			return nil
 		}
-		if failure := errors.Join(ctx.Err(), s.bench.Cluster.exited()); failure != nil {
+		if failure := errors.Join(ctx.Err(), s.bench.Cluster.Exited()); failure != nil {
 			return fmt.Errorf("cannot clean up after a round: %w", errors.Join(err, failure))
 		}
 		// A member may still be busy with what a neighbour has sent.

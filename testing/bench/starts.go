@@ -62,7 +62,7 @@ func (s *stage) startRound(warmup time.Duration) replay.Round {
 func (s *stage) restartOne() (played, error) {
 	last := len(s.endpoints) - 1
 	m := s.bench.Cluster.Members[last]
-	if err := errors.Join(s.tidy(""), s.bench.Cluster.makeFollower(m)); err != nil {
+	if err := errors.Join(s.tidy(""), makeFollower(s.bench.Cluster, m)); err != nil {
 		return played{}, err
 	}
 	// The window counts from the start, because a member with open watches may take seconds to exit.
@@ -70,7 +70,7 @@ func (s *stage) restartOne() (played, error) {
 	round.Duration, round.Stop = round.Duration+serveAgainLimit, stop
 	return s.turn("one member restarts", round, func(p *played) error {
 		p.partlyMetered = true
-		err := m.process.Stop(syscall.SIGTERM, serveAgainLimit)
+		err := m.Process.Stop(syscall.SIGTERM, serveAgainLimit)
 		time.AfterFunc(s.startWindow(), func() { close(stop) })
 		if err != nil {
 			return err
@@ -79,14 +79,14 @@ func (s *stage) restartOne() (played, error) {
 		if err := m.Start(); err != nil {
 			return err
 		}
-		_, err = s.bench.Cluster.putToEach(s.endpoints[last:])
+		_, err = putToEach(s.bench.Cluster, s.endpoints[last:])
 		p.serves = time.Since(began)
 		return err
 	})
 }
 
 // makeFollower transfers the leadership if the member has it.
-func (c *Cluster) makeFollower(m *Member) error {
+func makeFollower(c *Cluster, m *Member) error {
 	conn, err := m.Dial()
 	if err != nil {
 		return err
@@ -105,7 +105,7 @@ func (c *Cluster) makeFollower(m *Member) error {
 		other := slices.IndexFunc(list.Members, func(other *pb.Member) bool { return other.ID != status.Leader })
 		_, err = maintenance.MoveLeader(ctx, &pb.MoveLeaderRequest{TargetID: list.Members[other].ID})
 		return err
-	}, processesOf(c.Members...)...)
+	}, c.Processes()...)
 }
 
 // restartAll kills all members, starts them again, and plays the load as soon as each has acknowledged
@@ -113,19 +113,19 @@ func (c *Cluster) makeFollower(m *Member) error {
 // because gRPC's random pauses between attempts would otherwise decide the figures.
 func (s *stage) restartAll() (played, error) {
 	c := s.bench.Cluster
-	before, err := c.putToEach(s.endpoints)
+	before, err := putToEach(c, s.endpoints)
 	if err != nil {
 		return played{}, err
 	}
 	s.plane.Close()
-	c.kill()
+	c.Kill()
 	began := time.Now()
 	for _, m := range c.Members {
 		if err := m.Start(); err != nil {
 			return played{}, err
 		}
 	}
-	after, err := c.putToEach(s.endpoints)
+	after, err := putToEach(c, s.endpoints)
 	if err != nil {
 		return played{}, err
 	}
@@ -143,7 +143,7 @@ func (s *stage) restartAll() (played, error) {
 }
 
 // putToEach puts a key through a new connection to each endpoint, and returns the revisions.
-func (c *Cluster) putToEach(endpoints []string) ([]int64, error) {
+func putToEach(c *Cluster, endpoints []string) ([]int64, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), serveAgainLimit)
 	defer cancel()
 	security := insecure.NewCredentials()
@@ -181,7 +181,7 @@ func (c *Cluster) putToEach(endpoints []string) ([]int64, error) {
 					return nil
 				case <-time.After(putInterval):
 				}
-				if err := errors.Join(c.exited(), ctx.Err()); err != nil {
+				if err := errors.Join(c.Exited(), ctx.Err()); err != nil {
 					return fmt.Errorf("%s acknowledges no put: %w", endpoint, err)
 				}
 			}

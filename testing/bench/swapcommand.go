@@ -12,6 +12,7 @@ import (
 
 	"dev.etcdj/testing/bench/replay"
 	"dev.etcdj/testing/bench/swap"
+	"dev.etcdj/testing/launch"
 )
 
 // swapCommand swaps the members of real etcd clusters for etcd-j and back. It does not judge speed.
@@ -64,7 +65,7 @@ func swapCommand(args []string) error {
 		if err := os.RemoveAll(dir); err != nil {
 			return err
 		}
-		pki, err := newCertificate(dir)
+		pki, err := launch.NewCertificate(dir)
 		if err != nil {
 			return err
 		}

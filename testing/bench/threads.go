@@ -25,8 +25,8 @@ type thread struct {
 	cpu  time.Duration
 }
 
-// threads returns the threads of all members, by their folders in /proc.
-func (c *Cluster) threads() map[string]thread {
+// threadsOf returns the threads of all members, by their folders in /proc.
+func threadsOf(c *Cluster) map[string]thread {
 	all := map[string]thread{}
 	for _, m := range c.Members {
 		tasks, _ := filepath.Glob(fmt.Sprintf("/proc/%d/task/*", m.PID()))
@@ -55,15 +55,15 @@ type metered struct {
 
 func (b *Bench) meterThreads(profile string, load func() counted) (m metered, err error) {
 	err = profiled(b, profile, func() error {
-		before, err1 := b.Cluster.Usage()
-		threads := b.Cluster.threads()
+		before, err1 := usageOf(b.Cluster)
+		threads := threadsOf(b.Cluster)
 		m.counted = load()
-		for task, t := range b.Cluster.threads() {
+		for task, t := range threadsOf(b.Cluster) {
 			m.threads = append(m.threads, thread{t.name, t.cpu - threads[task].cpu})
 		}
-		after, err2 := b.Cluster.Usage()
+		after, err2 := usageOf(b.Cluster)
 		m.usage = after.Minus(before)
-		return errors.Join(b.Cluster.exited(), err1, err2)
+		return errors.Join(b.Cluster.Exited(), err1, err2)
 	})
 	slices.SortFunc(m.threads, func(a, b thread) int { return cmp.Compare(b.cpu, a.cpu) })
 	return m, err

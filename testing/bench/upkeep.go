@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"time"
 
+	"dev.etcdj/testing/launch"
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"golang.org/x/sync/errgroup"
 )
@@ -31,7 +32,7 @@ func compactAll(b *Bench) (Sample, error) {
 		return Sample{}, err
 	}
 	return b.upkeep("compacted in", func(ctx context.Context) error {
-		conn, err := dial(b.Endpoints[0])
+		conn, err := launch.Dial(b.Endpoints[0])
 		if err != nil {
 			return err
 		}
@@ -47,7 +48,7 @@ func defragment(b *Bench) (Sample, error) {
 		return Sample{}, err
 	}
 	return b.upkeep("defragmented in", func(ctx context.Context) error {
-		conn, err := dial(b.Endpoints[0])
+		conn, err := launch.Dial(b.Endpoints[0])
 		if err != nil {
 			return err
 		}
@@ -82,7 +83,7 @@ func (b *Bench) upkeep(name string, work func(context.Context) error) (Sample, e
 
 // expireAll lets 50,000 leases end, each with a key.
 func expireAll(b *Bench) (Sample, error) {
-	conn, err := dial(b.Endpoints[0])
+	conn, err := launch.Dial(b.Endpoints[0])
 	if err != nil {
 		return Sample{}, err
 	}
@@ -140,7 +141,7 @@ func expireAll(b *Bench) (Sample, error) {
 
 // revokeBig ends one lease with 30,000 keys.
 func revokeBig(b *Bench) (Sample, error) {
-	conn, err := dial(b.Endpoints[0])
+	conn, err := launch.Dial(b.Endpoints[0])
 	if err != nil {
 		return Sample{}, err
 	}

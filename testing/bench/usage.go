@@ -26,8 +26,8 @@ func (u Usage) Minus(before Usage) Usage {
 	return Usage{u.CPU - before.CPU, max(0, u.Compiling-before.Compiling), u.Switches - before.Switches, u.Syncs - before.Syncs, u.RSS, u.Anonymous}
 }
 
-// Usage adds up all members, without their syncs: a server spends CPU time on telling those.
-func (c *Cluster) Usage() (Usage, error) {
+// usageOf adds up all members, without their syncs: a server spends CPU time on telling those.
+func usageOf(c *Cluster) (Usage, error) {
 	var sum Usage
 	for _, m := range c.Members {
 		u, err := processUsage(m.PID())
@@ -39,8 +39,8 @@ func (c *Cluster) Usage() (Usage, error) {
 	return sum, nil
 }
 
-// Syncs adds up what the members count in their metrics.
-func (c *Cluster) Syncs() (sum uint64, err error) {
+// syncsOf adds up what the members count in their metrics.
+func syncsOf(c *Cluster) (sum uint64, err error) {
 	for _, m := range c.Members {
 		n, err := syncs(m.ClientURL)
 		if err != nil {
@@ -51,8 +51,8 @@ func (c *Cluster) Syncs() (sum uint64, err error) {
 	return sum, nil
 }
 
-// RSS is the resident memory of all members.
-func (c *Cluster) RSS() (bytes uint64) {
+// rssOf is the resident memory of all members.
+func rssOf(c *Cluster) (bytes uint64) {
 	for _, m := range c.Members {
 		bytes += residentBytes(m.PID())
 	}

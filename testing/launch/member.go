@@ -1,75 +1,127 @@
-// Package launch starts the members of a test cluster, of etcd or of etcd-j, and issues their
-// certificates. The bench, its swap test and the nemesis share it.
-//
-// Read in this order: member, process, pki.
 package launch
 
 import (
 	"cmp"
-	"os"
-	"os/exec"
+	"fmt"
+	"io"
+	"net/http"
+	"path/filepath"
 	"slices"
 	"strings"
-	"syscall"
+	"time"
+
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/backoff"
+	"google.golang.org/grpc/credentials/insecure"
 )
 
-// Member is the identity of a member, which outlasts its processes.
-type Member struct{ Name, DataDir, ClientURL, PeerURL string }
-
-// Options describe one start of a member.
-type Options struct {
-	// Command is the program with its first arguments. A script must exec the server, so that signals reach it.
-	Command []string
-	// Cluster is the initial cluster, which includes the member.
-	Cluster []Member
-	// Existing makes a member without data join a running cluster.
-	Existing bool
-	// ListenAlso has client URLs that the member does not advertise.
-	ListenAlso []string
-	// Certificate, if it is not nil, is for mutual TLS on all https URLs.
-	Certificate *Certificate
-	// Flags come last, so they override the others. Env adds to this process's environment.
-	Flags, Env []string
-	// Dir is the working directory; empty for that of this process.
-	Dir string
-	// Log is the file for the output; empty for the data directory's name with ".log".
-	Log string
-	// Stdout, if it is not nil, gets the standard output instead of the log.
-	Stdout *os.File
-	// OwnSession starts a session. Where Linux shares the CPU among sessions, a member that starts then takes less from the others.
-	OwnSession bool
+// Member is one server process.
+type Member struct {
+	Identity
+	SecureURL  string   // the client URL with TLS, when the side is secure
+	ProxiedURL string   // where the member listens for peers, if a proxy has its peer URL
+	Joins      bool     // the member is added to a running cluster
+	Flags      []string // of this member alone
+	HostsFile  string   // resolves names in place of DNS, if it is set
+	Cgroup     string   // in which the member starts, if it is set
+	Process    *Process // nil until the first start
+	cluster    *Cluster
 }
 
-// Start starts a process of the member. It does not wait until the member serves.
-func (m Member) Start(o Options) (*Process, error) {
-	state := "new"
-	if o.Existing {
-		state = "existing"
-	}
-	flags := append(m.IdentityFlags(o.Cluster), "--initial-cluster-state="+state,
-		"--listen-peer-urls="+m.PeerURL, "--advertise-client-urls="+m.ClientURL,
-		"--listen-client-urls="+strings.Join(append([]string{m.ClientURL}, o.ListenAlso...), ","))
-	if c := o.Certificate; c != nil {
-		for _, prefix := range []string{"--", "--peer-"} {
-			flags = append(flags, prefix+"cert-file="+c.CertFile, prefix+"key-file="+c.KeyFile,
-				prefix+"trusted-ca-file="+c.CAFile, prefix+"client-cert-auth")
+// Start runs the member's process; its output goes to a file beside its data.
+func (m *Member) Start() error {
+	side := m.cluster.Side
+	o := Options{Command: InCgroup(m.Cgroup, side.Command), Env: side.Env, Cluster: m.cluster.Identities(), Existing: m.Joins,
+		ProxiedURL: m.ProxiedURL, Flags: []string{"--quota-backend-bytes", fmt.Sprint(cmp.Or(side.Quota, 8<<30)), "--log-level", "warn"}}
+	if side.Secure {
+		o.ListenAlso, o.Certificate = []string{m.SecureURL}, side.PKI
+		if side.PKI == nil {
+			o.Flags = append(o.Flags, "--auto-tls")
 		}
 	}
-	command := exec.Command(o.Command[0], slices.Concat(o.Command[1:], flags, o.Flags)...)
-	command.Dir, command.Env = o.Dir, append(os.Environ(), o.Env...)
-	command.SysProcAttr = &syscall.SysProcAttr{Setsid: o.OwnSession}
-	if o.Stdout != nil {
-		command.Stdout = o.Stdout
+	if m.HostsFile != "" {
+		o.Env = withJavaOption(o.Env, "-Djdk.net.hosts.file="+m.HostsFile)
 	}
-	return Start(command, cmp.Or(o.Log, m.DataDir+".log"))
+	if side.LogsCollector {
+		o.Env = withJavaOption(o.Env, "-Xlog:gc:file="+m.CollectorLog()+"::filecount=0")
+	}
+	o.Flags = slices.Concat(o.Flags, side.Flags, m.Flags)
+	process, err := startWithSyncDelay(side.SyncDelay, func() (*Process, error) { return m.Identity.Start(o) })
+	if err == nil {
+		m.Process = process
+	}
+	return err
 }
 
-// IdentityFlags are the flags that a restore of the member and its start have in common.
-func (m Member) IdentityFlags(cluster []Member) []string {
-	var peers []string
-	for _, peer := range cluster {
-		peers = append(peers, peer.Name+"="+peer.PeerURL)
+// withJavaOption adds an option to those that the environment gives the launcher.
+func withJavaOption(env []string, option string) []string {
+	variable := "ETCDJ_JAVA_OPTIONS="
+	for _, entry := range env {
+		if strings.HasPrefix(entry, "ETCDJ_JAVA_OPTIONS=") {
+			variable = entry
+		}
 	}
-	return []string{"--name=" + m.Name, "--data-dir=" + m.DataDir,
-		"--initial-advertise-peer-urls=" + m.PeerURL, "--initial-cluster=" + strings.Join(peers, ",")}
+	return append(slices.Clone(env), variable+" "+option)
+}
+
+// InCgroup returns a command that enters the cgroup first, unless that is empty.
+func InCgroup(cgroup string, command []string) []string {
+	if cgroup == "" {
+		return command
+	}
+	return slices.Concat([]string{"sh", "-c", `echo $$ >"$0" && exec "$@"`, filepath.Join(cgroup, "cgroup.procs")}, command)
+}
+
+// PID of the member's process. The launchers replace themselves by the server, so it is the server's.
+func (m *Member) PID() int { return m.Process.PID }
+
+// StoreFile has the keys and values.
+func (m *Member) StoreFile() string { return filepath.Join(m.DataDir, "member", "snap", "db") }
+
+// ListenBehindProxy gives the peer URL to a proxy, and makes the member listen on this port instead.
+func (m *Member) ListenBehindProxy(port int) error {
+	scheme, address, _ := strings.Cut(m.PeerURL, "://")
+	target := fmt.Sprintf("127.0.0.1:%d", port)
+	proxy, err := m.cluster.PeerDelay.Relay(address, target)
+	if err == nil {
+		m.cluster.Proxies, m.ProxiedURL = append(m.cluster.Proxies, proxy), scheme+"://"+target
+	}
+	return err
+}
+
+// Healthy asks the member itself.
+func (m *Member) Healthy() bool {
+	client := http.Client{Timeout: time.Second}
+	reply, err := client.Get(m.ClientURL + "/health")
+	if err != nil {
+		return false
+	}
+	defer reply.Body.Close()
+	body, err := io.ReadAll(reply.Body)
+	return err == nil && strings.Contains(string(body), `"health":"true"`)
+}
+
+// Kill is SIGKILL; it returns when the process has gone.
+func (m *Member) Kill() {
+	if m.Process != nil {
+		Kill(m.Process)
+	}
+}
+
+// Endpoint is the host and port of the client URL.
+func (m *Member) Endpoint() string { return strings.TrimPrefix(m.ClientURL, "http://") }
+
+// Dial opens an ordinary gRPC connection, for what is not measured.
+func (m *Member) Dial() (*grpc.ClientConn, error) { return Dial(m.Endpoint()) }
+
+// CollectorLog is the file that Side.LogsCollector asks for.
+func (m *Member) CollectorLog() string { return m.DataDir + ".gc.log" }
+
+// Dial is Member.Dial for a host and port.
+func Dial(endpoint string) (*grpc.ClientConn, error) {
+	return grpc.NewClient(endpoint, grpc.WithTransportCredentials(insecure.NewCredentials()),
+		// A member that was down is used again as soon as it is back.
+		grpc.WithConnectParams(grpc.ConnectParams{MinConnectTimeout: 20 * time.Second,
+			Backoff: backoff.Config{BaseDelay: 100 * time.Millisecond, Multiplier: 1, MaxDelay: 100 * time.Millisecond}}),
+		grpc.WithDefaultCallOptions(grpc.MaxCallRecvMsgSize(1<<30)))
 }

@@ -77,6 +77,11 @@ func LoopbackCertificate(folder, name string, organizations ...string) (*Certifi
 	return ca.Issue(name, "127.0.0.1", organizations...)
 }
 
+// NewCertificate makes the one that members and clients share. An API server gives its group every right.
+func NewCertificate(folder string) (*Certificate, error) {
+	return LoopbackCertificate(folder, "bench", "system:masters")
+}
+
 func (ca *CA) certFile(name string) string { return filepath.Join(ca.folder, name+".crt") }
 func (ca *CA) keyFile(name string) string  { return filepath.Join(ca.folder, name+".key") }
 

@@ -44,6 +44,15 @@ func Start(command *exec.Cmd, log string) (*Process, error) {
 	return p, nil
 }
 
+// StartAPIServer starts a kube-apiserver on 127.0.0.1, for clients with the certificate. The flags name its store.
+func StartAPIServer(program, folder string, port int, c *Certificate, flags ...string) (*Process, error) {
+	return Start(exec.Command(program, append(flags, "--bind-address", "127.0.0.1", "--secure-port", fmt.Sprint(port),
+		"--advertise-address", "127.0.0.1", "--endpoint-reconciler-type", "none",
+		"--tls-cert-file", c.CertFile, "--tls-private-key-file", c.KeyFile, "--client-ca-file", c.CAFile,
+		"--service-account-issuer", "bench", "--service-account-key-file", c.CertFile,
+		"--service-account-signing-key-file", c.KeyFile)...), filepath.Join(folder, "kube-apiserver.log"))
+}
+
 // Signal fails only when the process has exited.
 func (p *Process) Signal(signal syscall.Signal) error { return p.command.Process.Signal(signal) }
 

@@ -46,7 +46,7 @@ func eventually(attempt func(context.Context) error, needed ...*launch.Process) 
 
 // member keeps its flags and its data directory, whichever program runs it.
 type member struct {
-	launch.Member
+	launch.Identity
 	options       launch.Options
 	id            uint64
 	learner, ours bool
@@ -77,16 +77,16 @@ const snapshotEntries, catchUpEntries = 200, 600
 
 func newCluster(config Config) (c *cluster, err error) {
 	c = &cluster{Config: config, http: &http.Client{Transport: &http.Transport{TLSClientConfig: config.Certificate.Client.Clone(), DisableKeepAlives: true}}}
-	var listed []launch.Member
+	var listed []launch.Identity
 	for i := range 4 {
 		name := fmt.Sprint("m", i+1)
-		m := &member{learner: i == 3, Member: launch.Member{Name: name, DataDir: filepath.Join(c.Dir, name),
+		m := &member{learner: i == 3, Identity: launch.Identity{Name: name, DataDir: filepath.Join(c.Dir, name),
 			ClientURL: fmt.Sprint("https://127.0.0.1:", c.BasePort+2*i), PeerURL: fmt.Sprint("https://127.0.0.1:", c.BasePort+2*i+1)}}
 		if m.admin, err = c.connect("", m.ClientURL); err != nil {
 			return c, err
 		}
 		c.members = append(c.members, m)
-		listed = append(listed, m.Member)
+		listed = append(listed, m.Identity)
 	}
 	for _, m := range c.members {
 		m.options = launch.Options{Cluster: listed[:3], Certificate: c.Certificate,

@@ -5,8 +5,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"net/http"
-	"os/exec"
-	"path/filepath"
 	"strings"
 	"sync"
 	"time"
@@ -29,19 +27,15 @@ type named struct{ Metadata struct{ Name string } }
 
 // startAPIServer returns at once. Its watch runs until the context is cancelled.
 func (c *cluster) startAPIServer(ctx context.Context) (*apiServer, error) {
-	port := fmt.Sprint(c.BasePort + 8)
+	port := c.BasePort + 8
 	// The replay has the default prefix, and the run itself compacts.
-	p, err := launch.Start(exec.Command(c.APIServer, "--etcd-servers", strings.Join(c.voterURLs(), ","),
+	p, err := launch.StartAPIServer(c.APIServer, c.Dir, port, c.Certificate, "--etcd-servers", strings.Join(c.voterURLs(), ","),
 		"--etcd-prefix", "/kubernetes", "--etcd-compaction-interval", "0",
-		"--etcd-cafile", c.CAFile, "--etcd-certfile", c.CertFile, "--etcd-keyfile", c.KeyFile,
-		"--bind-address", "127.0.0.1", "--secure-port", port, "--advertise-address", "127.0.0.1", "--endpoint-reconciler-type", "none",
-		"--tls-cert-file", c.CertFile, "--tls-private-key-file", c.KeyFile, "--client-ca-file", c.CAFile,
-		"--service-account-issuer", "swap", "--service-account-key-file", c.CertFile, "--service-account-signing-key-file", c.KeyFile),
-		filepath.Join(c.Dir, "kube-apiserver.log"))
+		"--etcd-cafile", c.CAFile, "--etcd-certfile", c.CertFile, "--etcd-keyfile", c.KeyFile)
 	if err != nil {
 		return nil, err
 	}
-	s := &apiServer{process: p, url: "https://127.0.0.1:" + port, http: c.http}
+	s := &apiServer{process: p, url: fmt.Sprint("https://127.0.0.1:", port), http: c.http}
 	go func() {
 		for sleep(ctx, 200*time.Millisecond) {
 			s.watch(ctx)

@@ -62,7 +62,7 @@ func (c *cluster) restore() (*member, error) {
 	if c.isOurs() {
 		arguments = []string{"backup", "restore", "--backup-url=" + c.backupURL(), "--bump-revision=0"}
 	}
-	output, err := runTool("", c.programs.Utility, append(arguments, m.identity().IdentityFlags(c.initialCluster(m))...)...)
+	output, err := runTool("", c.programs.Utility, append(arguments, m.identity().Flags(c.initialCluster(m))...)...)
 	if err != nil {
 		return nil, err
 	}

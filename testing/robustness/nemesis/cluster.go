@@ -177,9 +177,9 @@ func clientURLs(members []*member) (urls []string) {
 }
 
 // initialCluster returns the members that m starts with. The caller holds m.mu, unless m is the restored member.
-func (c *cluster) initialCluster(m *member) (all []launch.Member) {
+func (c *cluster) initialCluster(m *member) (all []launch.Identity) {
 	if m.name == restoredName {
-		return []launch.Member{m.identity()}
+		return []launch.Identity{m.identity()}
 	}
 	for _, peer := range c.members {
 		if m.joined || !peer.isLearner() {
@@ -203,7 +203,7 @@ func (c *cluster) flags(m *member) []string {
 		"--snapshot-count=200", "--snapshot-catchup-entries=100", fmt.Sprint("--max-wals=", maxWALs),
 		"--feature-gates=InitialCorruptCheck=true,CompactHashCheck=true"}
 	if m.proxied {
-		flags = append(flags, "--listen-peer-urls=https://"+proxiedAddress, "--peer-skip-client-san-verification")
+		flags = append(flags, "--peer-skip-client-san-verification")
 	}
 	if c.options.learner {
 		// A voter that is replaced is a second learner for a while.

@@ -76,8 +76,8 @@ func (m *member) isLearner() bool {
 	return m == m.cluster.learner || slices.Contains(m.cluster.replicas, m)
 }
 
-func (m *member) identity() launch.Member {
-	return launch.Member{Name: m.name, DataDir: m.dataDir(), ClientURL: m.clientURL(), PeerURL: m.peerURL()}
+func (m *member) identity() launch.Identity {
+	return launch.Identity{Name: m.name, DataDir: m.dataDir(), ClientURL: m.clientURL(), PeerURL: m.peerURL()}
 }
 
 const dumpSuffix = ".stdout"
@@ -130,10 +130,14 @@ func (m *member) startLocked() error {
 	if err := errors.Join(os.RemoveAll(temporary), os.Mkdir(temporary, 0o700)); err != nil {
 		return err
 	}
+	proxiedURL := ""
+	if m.proxied {
+		proxiedURL = "https://" + proxiedAddress
+	}
 	p.Process, err = m.identity().Start(launch.Options{Command: []string{"nsenter", "--net=/run/netns/" + m.name, m.program},
 		Cluster: m.cluster.initialCluster(m), Existing: m.joined, Certificate: m.certificate, Flags: m.cluster.flags(m),
 		Env: m.cluster.environment(m, temporary), Dir: m.folder, Log: log, Stdout: stdout,
-		OwnSession: m.cluster.options.comparesHiccups()})
+		ProxiedURL: proxiedURL, OwnSession: m.cluster.options.comparesHiccups()})
 	if err != nil {
 		return err
 	}

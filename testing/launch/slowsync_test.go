@@ -1,19 +1,17 @@
-package main
+package launch
 
 import (
 	"os/exec"
 	"path/filepath"
 	"testing"
 	"time"
-
-	"dev.etcdj/testing/launch"
 )
 
 func TestBothKindsOfSyncAreDelayedAndSucceed(t *testing.T) {
 	const delay = 200 * time.Millisecond
 	log, began := filepath.Join(t.TempDir(), "log"), time.Now()
-	process, err := startWithSyncDelay(delay, func() (*launch.Process, error) {
-		return launch.Start(exec.Command("sh", "-c", `sync "$0" && sync -d "$0"`, log), log)
+	process, err := startWithSyncDelay(delay, func() (*Process, error) {
+		return Start(exec.Command("sh", "-c", `sync "$0" && sync -d "$0"`, log), log)
 	})
 	if err != nil {
 		t.Fatal(err)

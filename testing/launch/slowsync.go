@@ -1,4 +1,4 @@
-package main
+package launch
 
 import (
 	"fmt"
@@ -7,11 +7,10 @@ import (
 	"time"
 	"unsafe"
 
-	"dev.etcdj/testing/launch"
 	"golang.org/x/sys/unix"
 )
 
-// A slow disk is played by a seccomp filter that hands each sync to the bench, which lets it continue
+// A slow disk is played by a seccomp filter that hands each sync to this process, which lets it continue
 // later: see seccomp_unotify(2). Unlike LD_PRELOAD, that reaches a Go program. Unlike strace, it stops
 // no other system call and no signal.
 
@@ -29,7 +28,7 @@ type (
 )
 
 // startWithSyncDelay calls start, and delays each fsync and fdatasync of the new process.
-func startWithSyncDelay(delay time.Duration, start func() (*launch.Process, error)) (process *launch.Process, err error) {
+func startWithSyncDelay(delay time.Duration, start func() (*Process, error)) (process *Process, err error) {
 	if delay == 0 {
 		return start()
 	}
