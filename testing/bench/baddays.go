@@ -3,8 +3,6 @@ package main
 import (
 	"context"
 	"fmt"
-	"sync"
-	"sync/atomic"
 	"time"
 
 	"dev.etcdj/testing/launch"
@@ -31,7 +29,7 @@ type badDay struct {
 	idle       Histogram
 	before     Usage
 	meter      Meter
-	peak       *peak
+	peak       func() uint64
 	profile    *profiling
 }
 
@@ -79,7 +77,7 @@ func (d *badDay) finish() (Sample, error) {
 	if err != nil {
 		return s, err
 	}
-	peak := d.peak.stop()
+	peak := d.peak()
 	during, failure := d.background.Stop()
 	idle99, during99 := d.idle.Quantile(0.99), during.Quantile(0.99)
 	s.Failure = failure
@@ -97,34 +95,9 @@ func (d *badDay) finish() (Sample, error) {
 	return s, nil
 }
 
-// peak follows the resident memory.
-type peak struct {
-	done    chan struct{}
-	highest atomic.Uint64
-	running sync.WaitGroup
-}
-
-func (b *Bench) watchPeak() *peak { return watchPeakOf(func() uint64 { return rssOf(b.Cluster) }) }
-
-func watchPeakOf(bytes func() uint64) *peak {
-	p := &peak{done: make(chan struct{})}
-	p.running.Go(func() {
-		for {
-			p.highest.Store(max(p.highest.Load(), bytes()))
-			select {
-			case <-p.done:
-				return
-			case <-time.After(50 * time.Millisecond):
-			}
-		}
-	})
-	return p
-}
-
-func (p *peak) stop() uint64 {
-	close(p.done)
-	p.running.Wait()
-	return p.highest.Load()
+// watchPeak follows the resident memory.
+func (b *Bench) watchPeak() (stop func() uint64) {
+	return launch.WatchPeak(func() uint64 { return rssOf(b.Cluster) })
 }
 
 // bigLists: 8 clients list everything, again and again.

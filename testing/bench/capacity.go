@@ -5,7 +5,7 @@ import (
 	"strings"
 	"time"
 
-	"dev.etcdj/testing/bench/replay"
+	"dev.etcdj/testing/replay"
 )
 
 // capacity is the result of one search on one cluster.
@@ -18,7 +18,7 @@ type capacity struct {
 // keeps its size, and is compacted before each step.
 func (s *stage) findCapacity(first int, step time.Duration) (c capacity, err error) {
 	c.carried, c.notCarried, err = replay.Capacity(first, s.capacitySteps, func(nodes int) (bool, error) {
-		if err := s.tidy(""); err != nil {
+		if err := s.Tidy(""); err != nil {
 			return false, err
 		}
 		result, err := s.playRound(grouped(nodes)+" nodes", replay.Round{Rates: replay.SizeOf(nodes), Warmup: lead, Duration: step})

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"dev.etcdj/testing/launch"
+	"dev.etcdj/testing/replay"
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 )
@@ -146,7 +147,7 @@ func (b *Bench) dropHistory() error {
 	}
 	defer conn.Close()
 	kv := pb.NewKVClient(conn)
-	return launch.Retry{Limit: time.Minute, Timeout: tidyLimit, Pause: time.Second}.Do(func(ctx context.Context) error {
+	return launch.Retry{Limit: time.Minute, Timeout: replay.TidyLimit, Pause: time.Second}.Do(func(ctx context.Context) error {
 		now, err := kv.Range(ctx, &pb.RangeRequest{Key: []byte("any")})
 		if err == nil {
 			_, err = kv.Compact(ctx, &pb.CompactionRequest{Revision: now.Header.Revision, Physical: true})

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"strings"
 
+	"dev.etcdj/testing/verdict"
 	clientv3 "go.etcd.io/etcd/client/v3"
 )
 
@@ -40,8 +41,8 @@ func collectorCommand(args []string) error {
 		return err
 	}
 	share := collectorPercent(all[us])
-	return conclude(about(us, failuresOf(all[us]).check(),
-		must(fmt.Sprintf("the collector takes under %d %% of the CPU time", collectorMaxPercent), share < collectorMaxPercent, "it takes %s %%", figure(share))))
+	return verdict.Conclude(verdict.About(us, failuresOf(all[us]).check(),
+		verdict.Must(fmt.Sprintf("the collector takes under %d %% of the CPU time", collectorMaxPercent), share < collectorMaxPercent, "it takes %s %%", figure(share))))
 }
 
 func parseCollector(args []string) (*collectorOptions, error) {

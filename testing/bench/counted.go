@@ -9,7 +9,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"dev.etcdj/testing/bench/replay"
+	"dev.etcdj/testing/verdict"
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"go.uber.org/zap"
 )
@@ -72,8 +72,8 @@ func (f *failures) merge(other failures) {
 	f.failed, f.firstError = f.failed+other.failed, cmp.Or(f.firstError, other.firstError)
 }
 
-func (f failures) check() replay.Check {
-	return must("no request fails", f.failed == 0, "%d failed, the first with: %v", f.failed, f.firstError)
+func (f failures) check() verdict.Check {
+	return verdict.Must("no request fails", f.failed == 0, "%d failed, the first with: %v", f.failed, f.firstError)
 }
 
 // counted is the outcome of a closed loop of requests.

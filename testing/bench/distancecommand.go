@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"dev.etcdj/testing/bench/replay"
+	"dev.etcdj/testing/verdict"
 )
 
 type distanceOptions struct {
@@ -58,7 +58,7 @@ func distanceCommand(args []string) error {
 	}
 	title := fmt.Sprintf("Three warm members hold %s MB of random values, of which the large puts write %s MB:\n\n", grouped(o.storeMB), grouped(o.largePuts()/10))
 	fmt.Print(title, o.summary(all, o.sides).text())
-	return errors.Join(o.publish(title+o.summary(all, pageSides(o.sides)).markdown(), nil, nil), conclude(o.checks(all)))
+	return errors.Join(o.publish(title+o.summary(all, pageSides(o.sides)).markdown(), nil, nil), verdict.Conclude(o.checks(all)))
 }
 
 func parseDistance(args []string) (o *distanceOptions, err error) {
@@ -95,7 +95,7 @@ func (o *distanceOptions) summary(all bySide[distanceTurn], sides []Side) *summa
 
 // checks compares each turn with the limit from its own round, and judges the median round. It leaves out
 // a step whose reference was not measured.
-func (o *distanceOptions) checks(all bySide[distanceTurn]) (checks []replay.Check) {
+func (o *distanceOptions) checks(all bySide[distanceTurn]) (checks []verdict.Check) {
 	if len(all[us]) == 0 {
 		return nil
 	}
@@ -112,7 +112,7 @@ func (o *distanceOptions) checks(all bySide[distanceTurn]) (checks []replay.Chec
 			for round, turn := range all[us] {
 				shares = append(shares, key.of(turn)/limit(round))
 			}
-			checks = append(checks, must(fmt.Sprintf("%d ms: the step %s takes at most %s", millis, step.name, rule),
+			checks = append(checks, verdict.Must(fmt.Sprintf("%d ms: the step %s takes at most %s", millis, step.name, rule),
 				median(shares) <= 1, "it takes %s times that limit", shares))
 		}
 	}

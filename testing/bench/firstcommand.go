@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"dev.etcdj/testing/launch"
+	"dev.etcdj/testing/verdict"
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"go.uber.org/zap"
 )
@@ -62,7 +63,7 @@ func firstCommand(args []string) error {
 	for _, f := range all[us] {
 		failed.merge(f.failures)
 	}
-	return conclude(about(us, failed.check()))
+	return verdict.Conclude(verdict.About(us, failed.check()))
 }
 
 // newRSACertificate has the kind of key that kubeadm and etcd's own tests use.

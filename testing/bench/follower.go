@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"dev.etcdj/testing/launch"
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 )
 
@@ -28,7 +29,7 @@ func followerCatchUp(b *Bench) (Sample, error) {
 		return Sample{}, err
 	}
 	status := fmt.Sprintf("/proc/%d/status", leader.PID())
-	began, before := time.Now(), statusField(status, "RssAnon:")
+	began, before := time.Now(), launch.StatusField(status, "RssAnon:")
 	if err := follower.Start(); err != nil {
 		return Sample{}, err
 	}
@@ -37,7 +38,7 @@ func followerCatchUp(b *Bench) (Sample, error) {
 		if time.Since(began) > time.Minute {
 			return Sample{}, fmt.Errorf("%s has not caught up: %s", follower.Name, follower.Process.LogTail())
 		}
-		peak = max(peak, statusField(status, "RssAnon:"))
+		peak = max(peak, launch.StatusField(status, "RssAnon:"))
 		time.Sleep(5 * time.Millisecond)
 	}
 	return Sample{Extras: []Extra{

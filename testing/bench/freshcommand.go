@@ -3,7 +3,7 @@ package main
 import (
 	"slices"
 
-	"dev.etcdj/testing/bench/replay"
+	"dev.etcdj/testing/verdict"
 )
 
 // freshCommand plays the replay on clusters that have just started. The store is small, because a
@@ -15,7 +15,7 @@ func freshCommand(args []string) error {
 	}
 	t := &table{}
 	t.add(slices.Concat([]string{"members", "server"}, roundsHeading)...)
-	return o.judge(o.title(o.members[0], o.nodes[0]), t, nil, func(side Side) ([]replay.Check, error) {
+	return o.judge(o.title(o.members[0], o.nodes[0]), t, nil, func(side Side) ([]verdict.Check, error) {
 		var f freshRounds
 		for round := range o.rounds {
 			if err := f.play(o, side, round == o.rounds-1); err != nil {
@@ -39,12 +39,12 @@ func (f *freshRounds) play(o *replayOptions, side Side, thenWarm bool) error {
 	if err != nil {
 		return err
 	}
-	defer s.close()
+	defer s.Close()
 	result, err := s.round("fresh", nodes, nil)
 	if err != nil {
 		return err
 	}
-	f.fresh, f.fillRetries = append(f.fresh, result), f.fillRetries+s.plane.FillRetries()
+	f.fresh, f.fillRetries = append(f.fresh, result), f.fillRetries+s.Plane.FillRetries()
 	if !thenWarm {
 		return nil
 	}
@@ -56,8 +56,8 @@ func (f *freshRounds) play(o *replayOptions, side Side, thenWarm bool) error {
 	return err
 }
 
-func (f *freshRounds) checks() []replay.Check {
-	return append(about("fresh", must("no write of the fill fails", f.fillRetries == 0, "%d were sent again", f.fillRetries),
+func (f *freshRounds) checks() []verdict.Check {
+	return append(verdict.About("fresh", verdict.Must("no write of the fill fails", f.fillRetries == 0, "%d were sent again", f.fillRetries),
 		f.fresh.noWriteFails(), f.fresh.noRenewalFails(), f.fresh.delivered()),
-		about("warm", f.warm.carried("the size is carried"))...)
+		verdict.About("warm", f.warm.carried("the size is carried"))...)
 }

@@ -7,6 +7,8 @@ import (
 	"math/rand/v2"
 	"time"
 
+	"dev.etcdj/testing/launch"
+	"dev.etcdj/testing/verdict"
 	clientv3 "go.etcd.io/etcd/client/v3"
 )
 
@@ -55,11 +57,11 @@ func indexCommand(args []string) error {
 	for _, turn := range all[us] {
 		failed.merge(turn.failures)
 	}
-	checks := about(us, failed.check())
+	checks := verdict.About(us, failed.check())
 	if r := all.ratios(usToEtcd, indexTurn.peak); len(r) > 0 {
-		checks = append(checks, must("etcd-j needs at most half of etcd's anonymous memory under the puts", median(r) <= indexMaxRatio, "it needs %s", r))
+		checks = append(checks, verdict.Must("etcd-j needs at most half of etcd's anonymous memory under the puts", median(r) <= indexMaxRatio, "it needs %s", r))
 	}
-	return conclude(checks)
+	return verdict.Conclude(checks)
 }
 
 func (o *indexOptions) play(side Side) (t indexTurn, err error) {
@@ -69,15 +71,17 @@ func (o *indexOptions) play(side Side) (t indexTurn, err error) {
 	}
 	defer stop()
 	member := b.Cluster.Members[0]
-	anonymous := func() uint64 { return statusField(fmt.Sprintf("/proc/%d/status", member.PID()), "RssAnon:") << 10 }
+	anonymous := func() uint64 {
+		return launch.StatusField(fmt.Sprintf("/proc/%d/status", member.PID()), "RssAnon:") << 10
+	}
 	t.loadedMiB = float64(anonymous()) / mib
-	peak, began := watchPeakOf(anonymous), time.Now()
+	peak, began := launch.WatchPeak(anonymous), time.Now()
 	t.counted = c.send(o.puts, goClients, func(ctx context.Context, client *clientv3.Client, n int) error {
 		time.Sleep(time.Until(began.Add(time.Duration(n) * time.Second / indexPutsPerSecond)))
 		return failure(client.Put(ctx, kubernetesKey(n%o.keys), randomValue(n, collectorPutBytes)))
 	})
-	t.peakMiB = float64(peak.stop()) / mib
-	indexBytes, err := sumMetrics(member.ClientURL, "etcdj_mvcc_index_bytes ")
+	t.peakMiB = float64(peak()) / mib
+	indexBytes, err := launch.SumMetrics(member.ClientURL, "etcdj_mvcc_index_bytes ")
 	t.indexMiB = float64(indexBytes) / mib
 	side.Say("%s MiB after the load, at most %s MiB under the puts", figure(t.loadedMiB), figure(t.peakMiB))
 	return t, errors.Join(b.Cluster.Exited(), err)

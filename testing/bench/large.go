@@ -13,9 +13,9 @@ import (
 	"syscall"
 	"time"
 
-	"dev.etcdj/testing/bench/corpus"
-	"dev.etcdj/testing/bench/replay"
 	"dev.etcdj/testing/launch"
+	"dev.etcdj/testing/replay"
+	"dev.etcdj/testing/replay/corpus"
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"go.uber.org/zap"
@@ -241,8 +241,8 @@ func (r *largeRun) recordSize(ctx context.Context, when string) error {
 
 func (r *largeRun) recordMemory() {
 	status := fmt.Sprintf("/proc/%d/status", r.member.PID())
-	r.record("RSS without mapped files, MiB", float64(statusField(status, "RssAnon:"))/1024)
-	r.record("RSS of mapped files, MiB", float64(statusField(status, "RssFile:"))/1024)
+	r.record("RSS without mapped files, MiB", float64(launch.StatusField(status, "RssAnon:"))/1024)
+	r.record("RSS of mapped files, MiB", float64(launch.StatusField(status, "RssFile:"))/1024)
 }
 
 func (r *largeRun) load(ctx context.Context) (err error) {

@@ -13,8 +13,8 @@ import (
 	"strings"
 	"time"
 
-	"dev.etcdj/testing/bench/replay"
 	"dev.etcdj/testing/launch"
+	"dev.etcdj/testing/replay"
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	clientv3 "go.etcd.io/etcd/client/v3"
@@ -52,7 +52,7 @@ func (r *largeRun) play(ctx context.Context, work func() error) (replay.Played, 
 	for _, c := range played.DeliveryChecks() {
 		if c.Problem != "" && played.Writes.Succeeded > 0 {
 			r.column.note(r.step, c.Problem)
-			fmt.Fprintln(os.Stderr, "  "+describe(c))
+			fmt.Fprintln(os.Stderr, "  "+c.Describe())
 		}
 	}
 	return played, nil

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 
+	"dev.etcdj/testing/verdict"
 	clientv3 "go.etcd.io/etcd/client/v3"
 )
 
@@ -87,7 +88,7 @@ func loadsCommand(args []string) error {
 	if r.benches[us] == nil {
 		return nil
 	}
-	return conclude(about(us, r.ourFailures.check()))
+	return verdict.Conclude(verdict.About(us, r.ourFailures.check()))
 }
 
 func parseLoads(args []string) (*loadsRun, error) {

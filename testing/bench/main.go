@@ -19,6 +19,7 @@ import (
 
 	"dev.etcdj/testing/bench/neighbour"
 	"dev.etcdj/testing/launch"
+	"dev.etcdj/testing/verdict"
 )
 
 const (
@@ -57,17 +58,7 @@ func (o *options) roundsOf(c Case) int {
 	}
 }
 
-// errReported makes the program exit with status 1 without a further message.
-var errReported = errors.New("the failure is already reported")
-
-func main() {
-	if err := run(os.Args[1:]); err != nil {
-		if !errors.Is(err, errReported) {
-			fmt.Fprintln(os.Stderr, err)
-		}
-		os.Exit(1)
-	}
-}
+func main() { verdict.Exit(run(os.Args[1:])) }
 
 func run(args []string) error {
 	if len(args) > 0 {
@@ -76,8 +67,6 @@ func run(args []string) error {
 			return replayCommand(args[1:])
 		case "cold":
 			return coldCommand(args[1:])
-		case "delivery":
-			return deliveryCommand(args[1:])
 		case "neighbours":
 			return neighboursCommand(args[1:])
 		case neighbour.Command:
@@ -90,10 +79,6 @@ func run(args []string) error {
 			return firstCommand(args[1:])
 		case "rolling":
 			return rollingCommand(args[1:])
-		case "culprits":
-			return culpritsCommand(args[1:])
-		case "ordinary":
-			return ordinaryCommand(args[1:])
 		case "reads":
 			return readsCommand(args[1:])
 		case "distance":
@@ -114,10 +99,6 @@ func run(args []string) error {
 			return indexCommand(args[1:])
 		case "large":
 			return largeCommand(args[1:])
-		case "swap":
-			return swapCommand(args[1:])
-		case "disaster":
-			return disasterCommand(args[1:])
 		case "corpus":
 			return corpusCommand(args[1:])
 		}
@@ -131,15 +112,11 @@ func run(args []string) error {
 
 const usage = `usage: testing/bench/run replay [flags]       the load of a Kubernetes control plane
        testing/bench/run cold [flags]         compares the replay's first 30 s on new clusters
-       testing/bench/run delivery [flags]     a short replay that checks delivery, not speed
        testing/bench/run neighbours [flags]   the replay beside clients that overload the member
        testing/bench/run overload [flags]     the replay alone, at twice the capacity
        testing/bench/run fresh [flags]        checks that a cluster that has just started fails no write
        testing/bench/run first [flags]        the requests that three new members serve in their first second
        testing/bench/run rolling [flags]      checks that a rolling restart with TLS loses no lease, also under a CPU quota
-       testing/bench/run culprits [short] [flags]
-                                              plants five culprits under the replay, which etcdctl-j must name
-       testing/bench/run ordinary [flags]     generated work that etcd serves, under a memory limit
        testing/bench/run reads [flags]        round trips of linearizable reads, and failover with lease reads
        testing/bench/run distance [flags]     large puts, a snapshot, a new member and defragmentation, with distant members
        testing/bench/run replicas [flags]     what a distant or stopped replica costs the voters, and what it saves the leader
@@ -150,12 +127,10 @@ const usage = `usage: testing/bench/run replay [flags]       the load of a Kuber
        testing/bench/run collector [flags]    the garbage collector's share of the CPU time, with millions of keys
        testing/bench/run index [flags]        the memory of a member with two million keys like Kubernetes'
        testing/bench/run large [flags]        the replay and maintenance on a store of many gigabytes
-       testing/bench/run swap [flags]         swaps the members of an etcd cluster for etcd-j, and back
-       testing/bench/run disaster [flags]     kills all members, and restores them from the continuous backup
        testing/bench/run corpus [flags]       records the replay's values from a kube-apiserver
        testing/bench/run [flags]              the cases below
 
-Each command lists its flags with --help.
+Each command lists its flags with --help. testing/checks/run has the suites that check correctness.
 `
 
 func parse() (o options, err error) {
@@ -217,7 +192,7 @@ func compare(o options) error {
 		notes, controlFailed := o.notes(rows)
 		if controlFailed {
 			tables.WriteString(notes)
-			outcome = errReported
+			outcome = verdict.ErrReported
 		}
 		for _, row := range rows {
 			headlines = append(headlines, row.headlines(o.sides)...)
@@ -248,8 +223,8 @@ func (o *options) notes(rows []*Row) (notes string, controlFailed bool) {
 			notes += fmt.Sprintf("The case %s needs %d repetitions for a comparison, and had %d.\n\n", row.Case.Name, row.Case.Rounds, repeats)
 		}
 		if row.hasOps() {
-			verdict, failed := controlVerdict(row.samples(), "CPU per operation of "+row.Case.Name, Sample.microsPerOp)
-			notes, controlFailed = notes+verdict, controlFailed || failed
+			text, failed := controlVerdict(row.samples(), "CPU per operation of "+row.Case.Name, Sample.microsPerOp)
+			notes, controlFailed = notes+text, controlFailed || failed
 		}
 	}
 	return notes, controlFailed
@@ -260,10 +235,17 @@ func (o *setup) newBench(side Side, members int) (*Bench, error) {
 	if err != nil {
 		return nil, err
 	}
+	b, err := o.benchOn(cluster)
+	if err != nil {
+		cluster.Stop()
+	}
+	return b, err
+}
+
+func (o *setup) benchOn(cluster *Cluster) (*Bench, error) {
 	cluster.Keep = o.keep
 	endpoints, err := cluster.Endpoints()
 	if err != nil {
-		cluster.Stop()
 		return nil, err
 	}
 	return &Bench{Cluster: cluster, Endpoints: endpoints, Warmup: o.warmup, Seconds: o.seconds, filled: map[string]bool{}}, nil
@@ -289,5 +271,5 @@ func machine() string {
 			}
 		}
 	}
-	return fmt.Sprintf("%s, %d GiB", model, statusField("/proc/meminfo", "MemTotal:")>>20)
+	return fmt.Sprintf("%s, %d GiB", model, launch.StatusField("/proc/meminfo", "MemTotal:")>>20)
 }

@@ -11,6 +11,7 @@ import (
 	"time"
 	"unsafe"
 
+	"dev.etcdj/testing/launch"
 	"golang.org/x/sys/unix"
 )
 
@@ -53,7 +54,7 @@ func (l *memoryLimit) evictFrom(pid int) error {
 	l.evicting.Go(func() {
 		for ; ctx.Err() == nil; time.Sleep(time.Second) {
 			cached, err := l.cachedBytes()
-			if err == nil && cached+int64(statusField(fmt.Sprintf("/proc/%d/status", pid), "RssAnon:")<<10) > l.bytes {
+			if err == nil && cached+int64(launch.StatusField(fmt.Sprintf("/proc/%d/status", pid), "RssAnon:")<<10) > l.bytes {
 				err = l.evict(pid)
 			}
 			if err != nil && !errors.Is(err, unix.ESRCH) && !errors.Is(err, os.ErrNotExist) {

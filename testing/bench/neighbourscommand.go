@@ -9,8 +9,8 @@ import (
 	"strings"
 
 	"dev.etcdj/testing/bench/neighbour"
-	"dev.etcdj/testing/bench/replay"
 	"dev.etcdj/testing/launch"
+	"dev.etcdj/testing/verdict"
 )
 
 const (
@@ -93,7 +93,7 @@ func neighboursCommand(args []string) error {
 				grouped(r.failedWrites()+r.failedRenewals()+r.failedGets()), grouped(r.endedWatches()), work)
 		}
 	}
-	return o.judge(title, t, page, func(side Side) (checks []replay.Check, err error) {
+	return o.judge(title, t, page, func(side Side) (checks []verdict.Check, err error) {
 		side.Command = launch.InCgroup(cgroup, side.Command)
 		all := make([]beside, len(kinds))
 		for i, kind := range kinds {
@@ -157,7 +157,7 @@ func (o *replayOptions) playOnNewCluster(side Side, all []beside, warmupNodes, c
 	if err != nil {
 		return nil, err
 	}
-	defer s.close()
+	defer s.Close()
 	if err := s.warm(warmupNodes); err != nil {
 		return nil, err
 	}
@@ -185,10 +185,10 @@ func (b *beside) play(s *stage) (err error) {
 	}
 	var running neighbour.Running
 	if b.kind.Shared {
-		running, err = b.kind.Prepare(s.plane.BusyClients(), b.percent)
+		running, err = b.kind.Prepare(s.Plane.BusyClients(), b.percent)
 	} else {
-		order := neighbour.Order{Name: b.kind.Name, Percent: b.percent, Endpoints: s.endpoints}
-		if pki := s.bench.Cluster.Side.PKI; pki != nil {
+		order := neighbour.Order{Name: b.kind.Name, Percent: b.percent, Endpoints: s.URLs}
+		if pki := s.Cluster.Side.PKI; pki != nil {
 			order.CAFile, order.CertFile, order.KeyFile = pki.CAFile, pki.CertFile, pki.KeyFile
 		}
 		running, err = neighbour.Spawn(order)
@@ -209,21 +209,21 @@ func (b *beside) play(s *stage) (err error) {
 		s.say("  the neighbour had %d errors (%s)", tally.Errors, tally.FirstError)
 	}
 	b.rounds, b.tallies = append(b.rounds, result), append(b.tallies, tally)
-	return s.tidy(b.kind.Prefix)
+	return s.Tidy(b.kind.Prefix)
 }
 
-func quietChecks(quiet rounds, limited bool) []replay.Check {
+func quietChecks(quiet rounds, limited bool) []verdict.Check {
 	if limited {
-		return about("alone", quiet.noWriteFails(), quiet.noRenewalFails(), quiet.delivered())
+		return verdict.About("alone", quiet.noWriteFails(), quiet.noRenewalFails(), quiet.delivered())
 	}
 	above := quiet.median(func(p played) float64 { return p.getP99() - p.lagP99() })
-	return about("alone", quiet.carried("the size is carried"),
-		must(fmt.Sprintf("GET p99 is at most %d ms above lag p99", getAboveLagMillis), above <= getAboveLagMillis, "%s ms above", figure(above)))
+	return verdict.About("alone", quiet.carried("the size is carried"),
+		verdict.Must(fmt.Sprintf("GET p99 is at most %d ms above lag p99", getAboveLagMillis), above <= getAboveLagMillis, "%s ms above", figure(above)))
 }
 
 // checks judges no latency on shared connections, where requests queue in the client.
-func (b beside) checks() []replay.Check {
-	checks := []replay.Check{b.noWriteFails(), b.noRenewalFails(), b.delivered()}
+func (b beside) checks() []verdict.Check {
+	checks := []verdict.Check{b.noWriteFails(), b.noRenewalFails(), b.delivered()}
 	if !b.kind.Shared && b.kind.Runaway {
 		checks = append(checks, b.neighbourWaitsLonger())
 	}
@@ -233,11 +233,11 @@ func (b beside) checks() []replay.Check {
 	starved := slices.ContainsFunc(b.tallies, func(t neighbour.Tally) bool {
 		return t.Done == 0 && !(b.kind.Bulk && float64(t.Received) >= bulkFloor*t.Elapsed.Seconds())
 	})
-	return about(b.kind.Name, append(checks, must("the neighbour gets work done", !starved, "it got nothing done in a round"))...)
+	return verdict.About(b.kind.Name, append(checks, verdict.Must("the neighbour gets work done", !starved, "it got nothing done in a round"))...)
 }
 
-func (b beside) neighbourWaitsLonger() replay.Check {
-	check := replay.Check{Name: "write p99 is below the neighbour's own"}
+func (b beside) neighbourWaitsLonger() verdict.Check {
+	check := verdict.Check{Name: "write p99 is below the neighbour's own"}
 	for i, round := range b.rounds {
 		if round.WriteLatency.P99 >= b.tallies[i].P99 {
 			check.Problem = fmt.Sprintf("%s ms, and the neighbour's is %s ms", millis(round.WriteLatency.P99), millis(b.tallies[i].P99))

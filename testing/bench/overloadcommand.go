@@ -5,7 +5,8 @@ import (
 	"fmt"
 	"slices"
 
-	"dev.etcdj/testing/bench/replay"
+	"dev.etcdj/testing/replay"
+	"dev.etcdj/testing/verdict"
 )
 
 // overloadCommand plays the replay alone on one warm cluster, at twice its capacity. The capacity is
@@ -18,7 +19,7 @@ func overloadCommand(args []string) error {
 	t := &table{}
 	t.add(slices.Concat([]string{"nodes", "server", "writes/s due", "acknowledged"}, roundsHeading, []string{"verdict"})...)
 	title := fmt.Sprintf("Twice the capacity; %s pods; %s; %g s", grouped(o.size(2*o.nodes[0]).Pods), o.cluster(o.members[0]), o.seconds.Seconds())
-	return o.judge(title, t, nil, func(side Side) ([]replay.Check, error) {
+	return o.judge(title, t, nil, func(side Side) ([]verdict.Check, error) {
 		nodes, all, err := o.playOverload(side)
 		if len(all) == 0 {
 			return nil, err
@@ -37,7 +38,7 @@ func (o *replayOptions) playOverload(side Side) (nodes int, all rounds, err erro
 	if err != nil {
 		return 0, nil, err
 	}
-	defer s.close()
+	defer s.Close()
 	if err := s.warm(capacity); err != nil {
 		return 0, nil, err
 	}
@@ -53,7 +54,7 @@ func (o *replayOptions) playOverload(side Side) (nodes int, all rounds, err erro
 		s.say("carries %s nodes, and not %s", grouped(capacity), grouped(found.notCarried))
 	}
 	for range o.rounds {
-		if err := s.tidy(""); err != nil {
+		if err := s.Tidy(""); err != nil {
 			return 2 * capacity, all, err
 		}
 		result, err := s.round(grouped(2*capacity)+" nodes", 2*capacity, nil)
@@ -66,8 +67,8 @@ func (o *replayOptions) playOverload(side Side) (nodes int, all rounds, err erro
 }
 
 // overloadChecks fails a size that every round carries, which would prove nothing.
-func overloadChecks(nodes int, all rounds) []replay.Check {
-	return about(grouped(nodes)+" nodes",
-		must("the load is beyond the capacity", all.carried("").Problem != "", "every round was carried; raise --nodes"),
+func overloadChecks(nodes int, all rounds) []verdict.Check {
+	return verdict.About(grouped(nodes)+" nodes",
+		verdict.Must("the load is beyond the capacity", all.carried("").Problem != "", "every round was carried; raise --nodes"),
 		all.delivered(), all.noRenewalFails())
 }

@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"dev.etcdj/testing/bench/replay"
+	"dev.etcdj/testing/replay"
 )
 
 func TestOnlyTheNamedSectionIsReplaced(t *testing.T) {

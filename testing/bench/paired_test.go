@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"dev.etcdj/testing/bench/replay"
+	"dev.etcdj/testing/replay"
 )
 
 func itself(v float64) float64 { return v }

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"dev.etcdj/testing/bench/replay"
+	"dev.etcdj/testing/verdict"
 )
 
 const (
@@ -56,11 +56,11 @@ func putsCommand(args []string) error {
 	if err := s.publish(putsSummary(all, pageSides(s.sides)).markdown(), nil, nil); err != nil {
 		return err
 	}
-	checks := about(us, failuresOf(all[us]).check())
+	checks := verdict.About(us, failuresOf(all[us]).check())
 	if r := all.ratios(usToEtcd, metered.rate); len(r) > 0 {
 		checks = append(checks, r.agreement())
 	}
-	return conclude(checks)
+	return verdict.Conclude(checks)
 }
 
 // warmForPuts also creates every key, so that the sides have the same store.
@@ -105,9 +105,9 @@ func putsSummary(all bySide[metered], sides []Side) *summary {
 }
 
 // agreement says whether the median can stand for the rounds.
-func (r ratios) agreement() replay.Check {
+func (r ratios) agreement() verdict.Check {
 	middle := median(r)
 	furthest := max(slices.Max(r)-middle, middle-slices.Min(r))
-	return must(fmt.Sprintf("each round's ratio is within %d %% of the median", agreementPercent),
+	return verdict.Must(fmt.Sprintf("each round's ratio is within %d %% of the median", agreementPercent),
 		100*furthest <= agreementPercent*middle, "they are %s", r)
 }

@@ -12,8 +12,8 @@ import (
 	"syscall"
 	"time"
 
-	"dev.etcdj/testing/bench/replay"
 	"dev.etcdj/testing/launch"
+	"dev.etcdj/testing/verdict"
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 )
 
@@ -67,7 +67,7 @@ func readsCommand(args []string) error {
 	if err := o.publish(title+o.summary(all).markdown(), nil, nil); err != nil {
 		return err
 	}
-	return conclude(checks)
+	return verdict.Conclude(checks)
 }
 
 func parseReads(args []string) (*readsOptions, error) {
@@ -181,7 +181,7 @@ func (o *readsOptions) summary(all bySide[readsTurn]) *summary {
 	return s
 }
 
-func (o *readsOptions) report(all bySide[readsTurn]) (t *table, checks []replay.Check) {
+func (o *readsOptions) report(all bySide[readsTurn]) (t *table, checks []verdict.Check) {
 	t = &table{labels: 1}
 	t.add("server", "on the leader, ms", "round trips", "on a follower, ms", "round trips", "no put after SIGKILL, ms (worst)")
 	for _, side := range o.sides {
@@ -192,7 +192,7 @@ func (o *readsOptions) report(all bySide[readsTurn]) (t *table, checks []replay.
 			cells = append(cells, figure(latency), fmt.Sprintf("%.2f", trips))
 			if wanted, known := wantedRoundTrips[side.Name]; known {
 				name := fmt.Sprintf("%s: the round trips on %s are within 0.25 of %v", side.Name, place, wanted[i])
-				checks = append(checks, must(name, math.Abs(trips-wanted[i]) <= 0.25, "they are %.2f", trips))
+				checks = append(checks, verdict.Must(name, math.Abs(trips-wanted[i]) <= 0.25, "they are %.2f", trips))
 			}
 		}
 		var outages []float64

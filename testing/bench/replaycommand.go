@@ -6,15 +6,13 @@ import (
 	"flag"
 	"fmt"
 	"os"
-	"runtime/debug"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
-	"dev.etcdj/testing/bench/corpus"
-	"dev.etcdj/testing/bench/replay"
-	"dev.etcdj/testing/launch"
+	"dev.etcdj/testing/replay"
+	"dev.etcdj/testing/replay/corpus"
+	"dev.etcdj/testing/verdict"
 )
 
 // replayOptions are the command line of the Kubernetes replay.
@@ -113,11 +111,7 @@ func parseReplay(command, defaults string, args []string, ownFlags ownFlags) (*r
 	case o.apiServers < 0 || o.apiServers == 1:
 		return nil, errors.New("--api-servers must be at least 2: one keeps watching while another starts")
 	}
-	// kubeadm sets the same interval.
-	o.memberFlags = append(strings.Fields(*memberFlags), "--watch-progress-notify-interval", "5s")
-	// The generator shares the cores with the servers, so it spends memory to collect less often.
-	debug.SetGCPercent(400)
-	debug.SetMemoryLimit(4 << 30)
+	o.memberFlags = strings.Fields(*memberFlags)
 	return o, o.chooseVariant()
 }
 
@@ -156,13 +150,13 @@ func (o *replayOptions) size(nodes int) replay.Size {
 	return size
 }
 
-// checkBehind refuses a late watch that does not fit into the round, whose length the named flag sets.
-func checkBehind(round replay.Round, lengthFlag string) error {
+// checkBehind refuses a late watch that does not fit into the round.
+func checkBehind(round replay.Round) error {
 	switch {
 	case round.Behind >= round.Warmup+round.Duration:
-		return fmt.Errorf("--behind is longer than the load: raise %s", lengthFlag)
+		return errors.New("--behind is longer than the load: raise --window")
 	case round.CompactEvery > 0 && round.Behind > min(round.CompactEvery, round.Duration/2):
-		return fmt.Errorf("--behind is too long for the interval of the compactions: add --compactions 0, or raise %s", lengthFlag)
+		return errors.New("--behind is too long for the interval of the compactions: add --compactions 0, or raise --window")
 	}
 	return nil
 }
@@ -180,7 +174,7 @@ func replayCommand(args []string) error {
 	case o.restartMember && slices.Min(o.members) < 3:
 		return errors.New("--restart-member needs at least three members: add --members 3")
 	}
-	if err := checkBehind(o.catchUpRound(lead, o.startWindow()), "--window"); err != nil {
+	if err := checkBehind(o.catchUpRound(lead, o.startWindow())); err != nil {
 		return err
 	}
 	if o.page != "" && (o.restartMember || o.kill) {
@@ -214,7 +208,7 @@ func (o *replayOptions) compareSizes(play func(*replayOptions) (replayResults, e
 				restarts.WriteString(one.restartsPage(results))
 			}
 			if _, failed := results.control(); failed {
-				outcome = errReported
+				outcome = verdict.ErrReported
 			}
 			if headlines == nil {
 				heading, headlines = one.headlines(results)
@@ -226,90 +220,4 @@ func (o *replayOptions) compareSizes(play func(*replayOptions) (replayResults, e
 		err = o.publishPart(o.restartsSection, o.repeatRounds(), restarts.String())
 	}
 	return cmp.Or(err, outcome)
-}
-
-// startCluster starts the members, and returns the replay's configuration for them. Call stop at the end.
-func (o *replayOptions) startCluster(side Side, members, nodes int) (b *Bench, config replay.Config, stop func(), err error) {
-	config = o.config
-	config.Size = o.size(nodes)
-	side.Secure, side.Flags, side.Quota = o.tls, nil, 64<<30
-	side.LogsCollector = !isEtcd(side)
-	cluster := time.Now().Format("20060102-150405.000") // a backup URL serves one cluster only
-	for _, flag := range o.memberFlags {
-		side.Flags = append(side.Flags, strings.ReplaceAll(flag, "{cluster}", cluster))
-	}
-	// The generator stands for API servers that have CPUs of their own. The kernel shares CPU time by
-	// thread, so at equal priority busy members would keep it from reading its watches.
-	side.Command = slices.Concat([]string{"nice", "-n", strconv.Itoa(o.nice)}, side.Command)
-	pki := o.dataDir(side) + "-pki"
-	if o.tls {
-		if side.PKI, err = launch.NewCertificate(pki); err != nil {
-			return nil, config, nil, err
-		}
-		config.TLS = side.PKI.Client
-	}
-	if b, err = o.newBench(side, members); err != nil {
-		os.RemoveAll(pki)
-		return nil, config, nil, err
-	}
-	for _, m := range b.Cluster.Members {
-		url := m.ClientURL
-		if o.tls {
-			url = m.SecureURL
-		}
-		config.Endpoints = append(config.Endpoints, url)
-	}
-	return b, config, func() {
-		b.Cluster.Stop()
-		os.RemoveAll(pki)
-	}, nil
-}
-
-// deliveryFlags make a run of under a minute that a slow machine passes too. Later flags override them.
-const deliveryFlags = "--only us --members 3 --tls --nodes 500 --pods 3000 --events 2000 --page-size 1000 " +
-	"--warmup 5 --seconds 30 --compactions 2 --behind 5 --drain 60"
-
-// deliveryCommand checks that every event arrives. It does not judge speed.
-func deliveryCommand(args []string) error {
-	o, err := parseReplay("delivery", deliveryFlags, args, nil)
-	if err != nil {
-		return err
-	}
-	round := o.catchUpRound(o.warmup, o.seconds)
-	if err := checkBehind(round, "--seconds"); err != nil {
-		return err
-	}
-	// With a connection per idle kind, new members would spend much of the run on 900 TLS handshakes.
-	o.config.IdleClients = 4
-	var checks []replay.Check
-	for _, side := range o.sides {
-		p, err := o.playOnce(side, round)
-		if err != nil {
-			checks = append(checks, replay.Check{Name: "the replay runs", Problem: err.Error()})
-			continue
-		}
-		checks = append(checks, p.DeliveryChecks()...)
-	}
-	return conclude(checks)
-}
-
-// playOnce plays one round on a new cluster, and prints its figures to stderr.
-func (o *replayOptions) playOnce(side Side, round replay.Round) (p played, err error) {
-	s, err := o.openStage(side, o.nodes[0])
-	if err != nil {
-		return p, err
-	}
-	defer s.close()
-	if err := profiled(s.bench, o.profileFile(fmt.Sprint("replay-", o.nodes[0]), o.members[0]), func() (err error) {
-		p, err = s.turn("the replay", round, nil)
-		return err
-	}); err != nil {
-		return p, err
-	}
-	t := o.newReplayTable([]Side{side})
-	t.part("the replay", round.Duration, bySide[played]{side.Name: {p}}, nil)
-	t.loadRows()
-	t.catchUpRows()
-	t.write(os.Stderr)
-	return p, nil
 }

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"dev.etcdj/testing/bench/replay"
+	"dev.etcdj/testing/replay"
 )
 
 func (p played) failedRequests() int {

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"dev.etcdj/testing/bench/replay"
+	"dev.etcdj/testing/replay"
 )
 
 func (p played) cpuPerWrite() float64 {
@@ -38,13 +38,6 @@ func secondsOrNever(d time.Duration) float64 {
 	return d.Seconds()
 }
 
-func describe(c replay.Check) string {
-	if c.Example == "" {
-		return c.Problem
-	}
-	return fmt.Sprintf("%s (%s)", c.Problem, c.Example)
-}
-
 // log writes the verdict of a turn to stderr, with an example of each problem.
 func (s *stage) log(turn string, p played) {
 	verdict := "carried"
@@ -58,7 +51,7 @@ func (s *stage) log(turn string, p played) {
 	}
 	s.say("%s: %s; write p99 %s ms, lag p99 %s ms%s, load %s", turn, verdict, figure(p.writeP99()), figure(p.lagP99()), cost, loadAverage())
 	for _, c := range problems {
-		fmt.Fprintln(os.Stderr, "  "+describe(c))
+		fmt.Fprintln(os.Stderr, "  "+c.Describe())
 	}
 	for name, calls := range map[string]replay.Calls{"writes of the warm-up": p.WarmupWrites, "reads": p.Reads, "consistent reads": p.ConsistentReads} {
 		if calls.Failed > 0 {

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"dev.etcdj/testing/bench/replay"
+	"dev.etcdj/testing/replay"
 )
 
 // replayTable is the full output for the terminal. It has a column for each side and for each pair of sides.

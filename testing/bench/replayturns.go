@@ -8,7 +8,7 @@ import (
 	"os"
 	"time"
 
-	"dev.etcdj/testing/bench/replay"
+	"dev.etcdj/testing/replay"
 )
 
 // played is one turn of the replay on one side, with what the processes used after the turn's warm-up.
@@ -46,7 +46,7 @@ func (o *replayOptions) playTurns() (r replayResults, err error) {
 		if err != nil {
 			return r, fmt.Errorf("%s: %w", side.Name, err)
 		}
-		defer s.close()
+		defer s.Close()
 		if stages[side.Name] = s; side.Name == us {
 			ours = s.bench
 		}
@@ -54,7 +54,7 @@ func (o *replayOptions) playTurns() (r replayResults, err error) {
 	play := func(rounds int, turn func(*stage) (played, error)) (bySide[played], error) {
 		return alternate(&o.setup, rounds, func(side Side, _ int) (played, error) {
 			s := stages[side.Name]
-			if err := cacheStores(s.bench.Cluster); err != nil {
+			if err := cacheStores(s.Cluster); err != nil {
 				return played{}, err
 			}
 			return turn(s)
@@ -76,12 +76,12 @@ func (o *replayOptions) playTurns() (r replayResults, err error) {
 	if err == nil && o.capacitySteps > 0 {
 		r.capacity, err = alternate(&o.setup, repeats, func(side Side, _ int) (capacity, error) {
 			s := stages[side.Name]
-			if err := cacheStores(s.bench.Cluster); err != nil {
+			if err := cacheStores(s.Cluster); err != nil {
 				return capacity{}, err
 			}
 			c, err := s.findCapacity(o.nodes[0], inDuration(o.step))
 			if err == nil {
-				_, err = awaitQuiet(s.bench.Cluster)
+				_, err = awaitQuiet(s.Cluster)
 			}
 			return c, err
 		})
@@ -112,7 +112,7 @@ func (o *replayOptions) warmInTurns(stages map[string]*stage) (bySide[played], e
 				continue
 			}
 			s := stages[side.Name]
-			if err := cacheStores(s.bench.Cluster); err != nil {
+			if err := cacheStores(s.Cluster); err != nil {
 				return nil, fmt.Errorf("%s: %w", side.Name, err)
 			}
 			round := o.roundOf(0, min(length, warmupTurn))
@@ -158,11 +158,11 @@ func (s *stage) turn(name string, round replay.Round, begin func(*played) error)
 		stop := s.meter(&p)
 		return func() { atEnd, measuring = stop() }
 	}
-	result, err := s.plane.Play(context.Background(), round)
-	if err = errors.Join(s.bench.Cluster.Exited(), err, measuring); err != nil {
+	result, err := s.Plane.Play(context.Background(), round)
+	if err = errors.Join(s.Cluster.Exited(), err, measuring); err != nil {
 		return p, fmt.Errorf("%s: %w", name, err)
 	}
-	quiet, err := awaitQuiet(s.bench.Cluster)
+	quiet, err := awaitQuiet(s.Cluster)
 	p.Result, p.cpuAfter = result, quiet.CPU-atEnd.CPU
 	s.log(name, p)
 	return p, err
@@ -170,7 +170,7 @@ func (s *stage) turn(name string, round replay.Round, begin func(*played) error)
 
 // meter records in p what the processes use until stop is called, which returns the members' total usage.
 func (s *stage) meter(p *played) (stop func() (Usage, error)) {
-	cluster := s.bench.Cluster
+	cluster := s.Cluster
 	stopCounts := func() (kernelCounts, error) { return kernelCounts{}, nil }
 	if s.counts {
 		var err error

@@ -9,8 +9,8 @@ import (
 	"syscall"
 	"time"
 
-	"dev.etcdj/testing/bench/replay"
 	"dev.etcdj/testing/launch"
+	"dev.etcdj/testing/verdict"
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	clientv3 "go.etcd.io/etcd/client/v3"
@@ -77,10 +77,10 @@ func replicasCommand(args []string) error {
 		return err
 	}
 	for _, c := range clusters {
-		checks = append(checks, about(c.Side.Name, c.check())...)
+		checks = append(checks, verdict.About(c.Side.Name, c.check())...)
 	}
 	fmt.Print(latency.text(), "\n", watching.text())
-	return errors.Join(o.publish(latency.markdown()+watching.markdown(), nil, nil), conclude(checks))
+	return errors.Join(o.publish(latency.markdown()+watching.markdown(), nil, nil), verdict.Conclude(checks))
 }
 
 func (o *replicasOptions) start(c *twoSites, fourth string, portOffset int) (err error) {
@@ -161,7 +161,7 @@ func (c *twoSites) settle() error {
 	return errors.Join(err, failure(awaitQuiet(c.Cluster)))
 }
 
-func (o *replicasOptions) compareLatency(none, learner, replica *twoSites) (*table, []replay.Check, error) {
+func (o *replicasOptions) compareLatency(none, learner, replica *twoSites) (*table, []verdict.Check, error) {
 	far := fmt.Sprintf(", %v away", o.roundTrip)
 	conditions := []replicaCondition{{"none", none, false, false}, {"a learner without clients", learner, false, false},
 		{"a learner without clients" + far, learner, true, false}, {"a replica" + far, replica, true, false},
@@ -182,9 +182,9 @@ func (o *replicasOptions) compareLatency(none, learner, replica *twoSites) (*tab
 	for i, condition := range conditions {
 		t.add(condition.name, figure(median(all[condition.name])), ratio(i, 1).String())
 	}
-	return t, []replay.Check{
-		must("a distant replica costs no more than a distant learner", median(ratio(3, 2)) <= replicaTolerance, "the ratio is %s", ratio(3, 2)),
-		must("a stopped replica costs no more than a learner", median(ratio(4, 1)) <= replicaTolerance, "the ratio is %s", ratio(4, 1)),
+	return t, []verdict.Check{
+		verdict.Must("a distant replica costs no more than a distant learner", median(ratio(3, 2)) <= replicaTolerance, "the ratio is %s", ratio(3, 2)),
+		verdict.Must("a stopped replica costs no more than a learner", median(ratio(4, 1)) <= replicaTolerance, "the ratio is %s", ratio(4, 1)),
 	}, nil
 }
 

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"dev.etcdj/testing/launch"
+	"dev.etcdj/testing/verdict"
 	clientv3 "go.etcd.io/etcd/client/v3"
 )
 
@@ -65,7 +66,7 @@ func rollingCommand(args []string) error {
 		return err
 	}
 	lost := total(all[us], func(r rolled) int { return max(r.expired, r.givenUp) })
-	return conclude(about(us, must("no lease is lost", lost == 0, "%d were", lost)))
+	return verdict.Conclude(verdict.About(us, verdict.Must("no lease is lost", lost == 0, "%d were", lost)))
 }
 
 func (o *rollingOptions) play(side Side) (r rolled, err error) {

@@ -70,6 +70,6 @@ func squeeze(b *Bench) (Sample, error) {
 		{"served", "requests", float64(served.Load())},
 		{"refused", "requests", float64(refused.Load())},
 		{"watchers served afterwards", "events", float64(watchers.events.Load())},
-		{"RSS at peak", "MiB", float64(peak.stop()) / mib},
+		{"RSS at peak", "MiB", float64(peak()) / mib},
 	}}, nil
 }

@@ -2,21 +2,20 @@ package main
 
 import (
 	"context"
-	"errors"
 	"fmt"
+	"slices"
+	"strconv"
+	"strings"
 	"time"
 
-	"dev.etcdj/testing/bench/replay"
-	clientv3 "go.etcd.io/etcd/client/v3"
+	"dev.etcdj/testing/replay"
 )
 
 // stage is a running cluster with a control plane, on which a command plays several rounds.
 type stage struct {
 	*replayOptions
-	bench     *Bench
-	endpoints []string
-	plane     *replay.ControlPlane
-	close     func()
+	*replay.Stage
+	bench *Bench
 }
 
 // parseStaged parses the flags of a command that uses a stage.
@@ -37,26 +36,34 @@ func parseStaged(command, defaults string, args []string, ownFlags ownFlags) (*r
 
 // openStage starts a cluster and fills it for this many nodes.
 func (o *replayOptions) openStage(side Side, nodes int) (*stage, error) {
-	b, config, stop, err := o.startCluster(side, o.members[0], nodes)
+	side.Secure, side.LogsCollector, side.Flags = o.tls, !isEtcd(side), nil
+	cluster := time.Now().Format("20060102-150405.000") // a backup URL serves one cluster only
+	for _, flag := range o.memberFlags {
+		side.Flags = append(side.Flags, strings.ReplaceAll(flag, "{cluster}", cluster))
+	}
+	// The generator stands for API servers that have CPUs of their own. The kernel shares CPU time by
+	// thread, so at equal priority busy members would keep it from reading its watches.
+	side.Command = slices.Concat([]string{"nice", "-n", strconv.Itoa(o.nice)}, side.Command)
+	started, err := replay.StartStage(side, o.members[0], o.basePort, o.dataDir(side))
 	if err != nil {
 		return nil, err
 	}
-	s := &stage{replayOptions: o, bench: b, endpoints: config.Endpoints}
-	s.say("filling the store for %s", o.title(o.members[0], nodes))
-	if s.plane, err = replay.Open(context.Background(), config); err != nil {
-		err = errors.Join(b.Cluster.Exited(), err)
-		stop()
-		return nil, err
+	s := &stage{replayOptions: o, Stage: started}
+	if s.bench, err = o.benchOn(s.Cluster); err == nil {
+		s.say("filling the store for %s", o.title(o.members[0], nodes))
+		config := o.config
+		config.Size = o.size(nodes)
+		err = s.Fill(config)
 	}
-	s.close = func() {
-		s.plane.Close()
-		stop()
+	if err != nil {
+		s.Close()
+		return nil, err
 	}
 	return s, nil
 }
 
 func (s *stage) say(format string, args ...any) {
-	s.bench.Cluster.Side.Say(format, args...)
+	s.Cluster.Side.Say(format, args...)
 }
 
 // lead is how long the load runs before a round's measurement. Writes that fail in it count too.
@@ -70,12 +77,9 @@ func (s *stage) round(name string, nodes int, beside func() func()) (*replay.Res
 }
 
 func (s *stage) playRound(name string, round replay.Round) (*replay.Result, error) {
-	if round.Measure == nil {
-		round.Measure = func() func() { return func() {} }
-	}
-	r, err := s.plane.Play(context.Background(), round)
-	if err = errors.Join(s.bench.Cluster.Exited(), err); err != nil {
-		return nil, fmt.Errorf("%s: %w", name, err)
+	r, err := s.Play(name, round)
+	if err != nil {
+		return nil, err
 	}
 	p := played{Result: r}
 	s.say("%s: failed writes %d, renewals %d, GETs %d; ended watches %d; p99 of writes %s, lag %s, GETs %s ms; load %s", name,
@@ -88,51 +92,21 @@ func (s *stage) warm(nodes int) error {
 	if s.warmup == 0 {
 		return nil
 	}
-	_, err := s.playRound(fmt.Sprintf("warm-up at %s nodes", grouped(nodes)),
-		replay.Round{Rates: replay.SizeOf(nodes), Duration: s.warmup, CompactEvery: s.warmup/3 + 1})
+	_, err := s.playRound(fmt.Sprintf("warm-up at %s nodes", grouped(nodes)), replay.WarmUp(nodes, s.warmup))
 	if err != nil {
 		return err
 	}
-	return s.tidy("")
-}
-
-const tidyLimit = 5 * time.Minute
-
-// tidy deletes the prefix, if there is one, and waits for a compaction of all history. The next
-// round then finds the store as the last one did.
-func (s *stage) tidy(prefix string) error {
-	ctx, cancel := context.WithTimeout(context.Background(), tidyLimit)
-	defer cancel()
-	client := s.plane.Client()
-	for {
-		// The put makes a new revision, and a member compacts to each revision only once.
-		ops := []clientv3.Op{clientv3.OpPut("compact_rev_key", "")}
-		if prefix != "" {
-			ops = append(ops, clientv3.OpDelete(prefix, clientv3.WithPrefix()))
-		}
-		response, err := client.Txn(ctx).Then(ops...).Commit()
-		if err == nil {
-			_, err = client.Compact(ctx, response.Header.Revision, clientv3.WithCompactPhysical())
-		}
-		if err == nil {
-			return nil
-		}
-		if failure := errors.Join(ctx.Err(), s.bench.Cluster.Exited()); failure != nil {
-			return fmt.Errorf("cannot clean up after a round: %w", errors.Join(err, failure))
-		}
-		// A member may still be busy with what a neighbour has sent.
-		time.Sleep(time.Second)
-	}
+	return s.Tidy("")
 }
 
 // shrink defragments the members whose files are mostly free pages, which a snapshot would copy.
 func (s *stage) shrink() error {
-	ctx, cancel := context.WithTimeout(context.Background(), tidyLimit)
+	ctx, cancel := context.WithTimeout(context.Background(), replay.TidyLimit)
 	defer cancel()
-	for _, endpoint := range s.endpoints {
-		status, err := s.plane.Client().Status(ctx, endpoint)
+	for _, endpoint := range s.URLs {
+		status, err := s.Plane.Client().Status(ctx, endpoint)
 		if err == nil && status.DbSize > 2*status.DbSizeInUse {
-			_, err = s.plane.Client().Defragment(ctx, endpoint)
+			_, err = s.Plane.Client().Defragment(ctx, endpoint)
 		}
 		if err != nil {
 			return fmt.Errorf("cannot defragment: %w", err)

@@ -9,8 +9,8 @@ import (
 	"syscall"
 	"time"
 
-	"dev.etcdj/testing/bench/replay"
 	"dev.etcdj/testing/launch"
+	"dev.etcdj/testing/replay"
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"golang.org/x/sync/errgroup"
 	"google.golang.org/grpc"
@@ -42,9 +42,9 @@ func coldCommand(args []string) error {
 			if err != nil {
 				return played{}, err
 			}
-			defer s.close()
+			defer s.Close()
 			return s.turn("new cluster", o.roundOf(0, o.seconds), func(p *played) error {
-				p.serves, p.loadBegins = s.bench.Cluster.Startup, time.Since(began)
+				p.serves, p.loadBegins = s.Cluster.Startup, time.Since(began)
 				return nil
 			})
 		})
@@ -60,9 +60,9 @@ func (s *stage) startRound(warmup time.Duration) replay.Round {
 // restartOne stops a follower by SIGTERM under the load, and starts it again at once. It is the same
 // member in each round, so that the others stay warm.
 func (s *stage) restartOne() (played, error) {
-	last := len(s.endpoints) - 1
-	m := s.bench.Cluster.Members[last]
-	if err := errors.Join(s.tidy(""), makeFollower(s.bench.Cluster, m)); err != nil {
+	last := len(s.URLs) - 1
+	m := s.Cluster.Members[last]
+	if err := errors.Join(s.Tidy(""), makeFollower(s.Cluster, m)); err != nil {
 		return played{}, err
 	}
 	// The window counts from the start, because a member with open watches may take seconds to exit.
@@ -79,7 +79,7 @@ func (s *stage) restartOne() (played, error) {
 		if err := m.Start(); err != nil {
 			return err
 		}
-		_, err = putToEach(s.bench.Cluster, s.endpoints[last:])
+		_, err = putToEach(s.Cluster, s.URLs[last:])
 		p.serves = time.Since(began)
 		return err
 	})
@@ -112,12 +112,12 @@ func makeFollower(c *Cluster, m *Member) error {
 // a put. It fails if the store's revision went back. The API servers connect only after those puts,
 // because gRPC's random pauses between attempts would otherwise decide the figures.
 func (s *stage) restartAll() (played, error) {
-	c := s.bench.Cluster
-	before, err := putToEach(c, s.endpoints)
+	c := s.Cluster
+	before, err := putToEach(c, s.URLs)
 	if err != nil {
 		return played{}, err
 	}
-	s.plane.Close()
+	s.Plane.Close()
 	c.Kill()
 	began := time.Now()
 	for _, m := range c.Members {
@@ -125,7 +125,7 @@ func (s *stage) restartAll() (played, error) {
 			return played{}, err
 		}
 	}
-	after, err := putToEach(c, s.endpoints)
+	after, err := putToEach(c, s.URLs)
 	if err != nil {
 		return played{}, err
 	}
@@ -133,7 +133,7 @@ func (s *stage) restartAll() (played, error) {
 	if slices.Min(after) <= slices.Max(before) {
 		return played{}, fmt.Errorf("puts got the revisions %v before the kill and %v after it", before, after)
 	}
-	if err := s.plane.Reconnect(); err != nil {
+	if err := s.Plane.Reconnect(); err != nil {
 		return played{}, err
 	}
 	return s.turn("all members restart", s.startRound(0), func(p *played) error {

@@ -1,14 +1,14 @@
 package main
 
 import (
-	"bufio"
 	"fmt"
-	"net/http"
 	"os"
 	"path/filepath"
 	"strconv"
 	"strings"
 	"time"
+
+	"dev.etcdj/testing/launch"
 )
 
 // Usage is what servers have used up since they started, or, as a difference, meanwhile.
@@ -60,7 +60,7 @@ func rssOf(c *Cluster) (bytes uint64) {
 }
 
 func residentBytes(pid int) uint64 {
-	return statusField(fmt.Sprintf("/proc/%d/status", pid), "VmRSS:") << 10
+	return launch.StatusField(fmt.Sprintf("/proc/%d/status", pid), "VmRSS:") << 10
 }
 
 // clockTick is the unit of the times in /proc/PID/stat: USER_HZ, which is 100 on every Linux.
@@ -75,14 +75,14 @@ func processUsage(pid int) (u Usage, err error) {
 		return u, err
 	}
 	for _, task := range tasks {
-		u.Switches += statusField(task+"/status", "voluntary_ctxt_switches:")
+		u.Switches += launch.StatusField(task+"/status", "voluntary_ctxt_switches:")
 		// A thread that has ended meanwhile has no name, and so no part in this.
 		if name, cpu, err := cpuTime(task + "/stat"); err == nil && compilerThreads.MatchString(name) {
 			u.Compiling += cpu
 		}
 	}
 	u.RSS = residentBytes(pid)
-	u.Anonymous = statusField(fmt.Sprintf("/proc/%d/status", pid), "RssAnon:") << 10
+	u.Anonymous = launch.StatusField(fmt.Sprintf("/proc/%d/status", pid), "RssAnon:") << 10
 	return u, nil
 }
 
@@ -105,46 +105,7 @@ func cpuTime(file string) (name string, cpu time.Duration, err error) {
 	return stat[open+1 : end], cpu, nil
 }
 
-// statusField reads a number from a status file; 0 when it is not there, as of a thread that has
-// ended meanwhile.
-func statusField(file, name string) uint64 {
-	text, err := os.ReadFile(file)
-	if err != nil {
-		return 0
-	}
-	for line := range strings.Lines(string(text)) {
-		if rest, ok := strings.CutPrefix(line, name); ok {
-			n, _ := strconv.ParseUint(strings.Fields(rest)[0], 10, 64)
-			return n
-		}
-	}
-	return 0
-}
-
 // syncs counts the log's fsyncs and the backend's commits, which end in one each.
 func syncs(url string) (uint64, error) {
-	return sumMetrics(url, "etcd_disk_wal_fsync_duration_seconds_count ", "etcd_disk_backend_commit_duration_seconds_count ")
-}
-
-// sumMetrics adds up the samples whose lines start with one of the prefixes.
-func sumMetrics(url string, prefixes ...string) (uint64, error) {
-	reply, err := http.Get(url + "/metrics")
-	if err != nil {
-		return 0, err
-	}
-	defer reply.Body.Close()
-	var sum float64
-	lines := bufio.NewScanner(reply.Body)
-	for lines.Scan() {
-		for _, name := range prefixes {
-			if rest, ok := strings.CutPrefix(lines.Text(), name); ok {
-				n, err := strconv.ParseFloat(rest[strings.LastIndexByte(rest, ' ')+1:], 64)
-				if err != nil {
-					return 0, err
-				}
-				sum += n
-			}
-		}
-	}
-	return uint64(sum), lines.Err()
+	return launch.SumMetrics(url, "etcd_disk_wal_fsync_duration_seconds_count ", "etcd_disk_backend_commit_duration_seconds_count ")
 }

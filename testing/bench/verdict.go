@@ -5,7 +5,8 @@ import (
 	"fmt"
 	"slices"
 
-	"dev.etcdj/testing/bench/replay"
+	"dev.etcdj/testing/replay"
+	"dev.etcdj/testing/verdict"
 )
 
 // rounds are the results of one setting. A condition holds only if it holds in each of them.
@@ -54,15 +55,8 @@ func (r rounds) cells() []string {
 	return cells
 }
 
-func must(name string, holds bool, problem string, args ...any) replay.Check {
-	if holds {
-		return replay.Check{Name: name}
-	}
-	return replay.Check{Name: name, Problem: fmt.Sprintf(problem, args...)}
-}
-
-func (r rounds) noWriteFails() replay.Check {
-	c := must("no write fails", r.failedWrites() == 0, "%d were refused, timed out or not sent", r.failedWrites())
+func (r rounds) noWriteFails() verdict.Check {
+	c := verdict.Must("no write fails", r.failedWrites() == 0, "%d were refused, timed out or not sent", r.failedWrites())
 	for _, result := range r {
 		if err := cmp.Or(result.WarmupWrites.FirstError, result.Writes.FirstError); err != nil {
 			c.Example = err.Error()
@@ -71,51 +65,31 @@ func (r rounds) noWriteFails() replay.Check {
 	return c
 }
 
-func (r rounds) noRenewalFails() replay.Check {
+func (r rounds) noRenewalFails() verdict.Check {
 	const name = "no leader renewal fails"
 	for _, result := range r {
 		if err := result.Renewals.FirstError; err != nil {
-			return replay.Check{Name: name, Problem: fmt.Sprintf("%d failed", r.failedRenewals()), Example: err.Error()}
+			return verdict.Check{Name: name, Problem: fmt.Sprintf("%d failed", r.failedRenewals()), Example: err.Error()}
 		}
 	}
-	return must(name, !slices.ContainsFunc(r, func(r *replay.Result) bool { return r.Renewals.Succeeded == 0 }), "a round was too short for one")
+	return verdict.Must(name, !slices.ContainsFunc(r, func(r *replay.Result) bool { return r.Renewals.Succeeded == 0 }), "a round was too short for one")
 }
 
-// delivered has the guarantees that hold at any speed.
-func (r rounds) delivered() replay.Check {
-	const name = "no watch ends, and every event arrives"
-	for _, result := range r {
-		for _, c := range result.DeliveryChecks() {
-			if c.Problem != "" {
-				return replay.Check{Name: name, Problem: c.Problem, Example: c.Example}
-			}
-		}
-	}
-	return replay.Check{Name: name}
-}
-
-func (r rounds) below(name string, p99 func(played) float64, millis float64) replay.Check {
-	return must(fmt.Sprintf("%s is below %g ms", name, millis), r.worst(p99) < millis, "%s ms", figure(r.worst(p99)))
+func (r rounds) below(name string, p99 func(played) float64, millis float64) verdict.Check {
+	return verdict.Must(fmt.Sprintf("%s is below %g ms", name, millis), r.worst(p99) < millis, "%s ms", figure(r.worst(p99)))
 }
 
 // carried says why the first of the rounds that was not carried was not.
-func (r rounds) carried(name string) replay.Check {
+func (r rounds) carried(name string) verdict.Check {
 	var runs []played
 	for _, result := range r {
 		runs = append(runs, played{Result: result})
 	}
-	return replay.Check{Name: name, Problem: reasonsOf(runs)}
+	return verdict.Check{Name: name, Problem: reasonsOf(runs)}
 }
 
-func about(subject string, checks ...replay.Check) []replay.Check {
-	for i := range checks {
-		checks[i].Name = subject + ": " + checks[i].Name
-	}
-	return checks
-}
-
-func verdictOf(checks []replay.Check) string {
-	if slices.ContainsFunc(checks, func(c replay.Check) bool { return c.Problem != "" }) {
+func verdictOf(checks []verdict.Check) string {
+	if slices.ContainsFunc(checks, func(c verdict.Check) bool { return c.Problem != "" }) {
 		return "failed"
 	}
 	return "passed"
@@ -124,13 +98,13 @@ func verdictOf(checks []replay.Check) string {
 // judge runs a command's measurement on each side, prints the table and concludes. Only the last
 // side is judged, which is etcd-j if it is measured. The others are there for comparison. A page gets
 // the same table, if page is nil.
-func (o *replayOptions) judge(title string, t, page *table, measure func(Side) ([]replay.Check, error)) error {
-	var checks []replay.Check
+func (o *replayOptions) judge(title string, t, page *table, measure func(Side) ([]verdict.Check, error)) error {
+	var checks []verdict.Check
 	for _, side := range o.sides {
 		var err error
 		if checks, err = measure(side); err != nil {
 			fmt.Printf("%s did not finish: %v\n\n", side.Name, err)
-			checks = append(checks, replay.Check{Name: "all rounds run", Problem: err.Error()})
+			checks = append(checks, verdict.Check{Name: "all rounds run", Problem: err.Error()})
 		}
 	}
 	fmt.Printf("%s:\n\n%s%s", title, t.text(), roundsLegend)
@@ -141,23 +115,7 @@ func (o *replayOptions) judge(title string, t, page *table, measure func(Side) (
 	if err := o.publish(content, nil, nil); err != nil {
 		return err
 	}
-	return conclude(checks)
+	return verdict.Conclude(checks)
 }
 
-// conclude prints the checks and their count, and returns an error if one has failed.
-func conclude(checks []replay.Check) error {
-	failed := 0
-	for _, c := range checks {
-		if c.Problem == "" {
-			fmt.Println("ok", c.Name)
-		} else {
-			failed++
-			fmt.Printf("FAILED %s: %s\n", c.Name, describe(c))
-		}
-	}
-	fmt.Printf("%d passed, %d failed\n", len(checks)-failed, failed)
-	if failed > 0 {
-		return errReported
-	}
-	return nil
-}
+func (r rounds) delivered() verdict.Check { return replay.Delivered(r...) }

@@ -7,7 +7,8 @@ import (
 	"time"
 
 	"dev.etcdj/testing/bench/neighbour"
-	"dev.etcdj/testing/bench/replay"
+	"dev.etcdj/testing/replay"
+	"dev.etcdj/testing/verdict"
 )
 
 // Each case spoils one thing in the last of three good rounds, and exactly that check must fail.
@@ -24,7 +25,7 @@ func goodRounds(millis time.Duration) (all rounds) {
 	return all
 }
 
-func failedNames(checks []replay.Check) string {
+func failedNames(checks []verdict.Check) string {
 	var names []string
 	for _, c := range checks {
 		if c.Problem != "" {

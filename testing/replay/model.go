@@ -6,7 +6,7 @@
 // after it, so the comparison takes no CPU from the servers.
 //
 // Read in this order: model, controlplane, run, objects, fill, writes, apiserver, cache, leaders, check, result.
-// steady plays the load while the caller stops and starts members.
+// stage starts a cluster for a control plane. steady plays the load while the caller stops and starts members.
 package replay
 
 import "math"

@@ -10,6 +10,7 @@ import (
 	"sync"
 	"time"
 
+	"dev.etcdj/testing/verdict"
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"google.golang.org/grpc"
@@ -120,7 +121,7 @@ func (s *Steady) Abandon() {
 
 // Finish ends the load, waits for the watches, and compares them and the store with the writes.
 // The cluster must be serving.
-func (s *Steady) Finish() []Check {
+func (s *Steady) Finish() []verdict.Check {
 	r := s.run
 	s.stop()
 	s.tasks.Wait()
@@ -139,7 +140,7 @@ func (s *Steady) Finish() []Check {
 	s.Abandon()
 	r.evaluate(last)
 
-	return append([]Check{
+	return append([]verdict.Check{
 		check("the load produces events", len(acks) == 0 || r.result.ExpectedEvents == 0, "no write succeeded", ""),
 		reads.check("the store can be read at the end", "failed reads"),
 		check("no acknowledged write is lost", len(lost) > 0, fmt.Sprintf("lost writes: %d of %d", len(lost), len(acks)),

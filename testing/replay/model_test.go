@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"dev.etcdj/testing/bench/corpus"
+	"dev.etcdj/testing/replay/corpus"
 )
 
 func TestSizes(t *testing.T) {

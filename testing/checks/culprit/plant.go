@@ -14,7 +14,7 @@ import (
 	"syscall"
 	"time"
 
-	"dev.etcdj/testing/bench/corpus"
+	"dev.etcdj/testing/replay/corpus"
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"google.golang.org/grpc"

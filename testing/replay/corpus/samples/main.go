@@ -12,7 +12,7 @@ import (
 	"os"
 	"path/filepath"
 
-	"dev.etcdj/testing/bench/corpus"
+	"dev.etcdj/testing/replay/corpus"
 )
 
 func main() {

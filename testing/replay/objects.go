@@ -4,7 +4,7 @@ import (
 	"hash/crc32"
 	"hash/maphash"
 
-	"dev.etcdj/testing/bench/corpus"
+	"dev.etcdj/testing/replay/corpus"
 	"go.etcd.io/etcd/api/v3/mvccpb"
 )
 

@@ -10,7 +10,7 @@ import (
 	"fmt"
 	"strings"
 
-	"dev.etcdj/testing/bench/corpus"
+	"dev.etcdj/testing/replay/corpus"
 )
 
 // Scene is the member in which culprits are planted.

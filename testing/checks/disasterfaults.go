@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"dev.etcdj/testing/launch"
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 )
 
@@ -30,7 +31,7 @@ var disasterKinds = []disasterKind{
 	{"overflow", "the store is down for more writes than the members keep, so a new snapshot is needed", (*disaster).overflow},
 }
 
-func (d *disaster) leader() (*Member, error) {
+func (d *disaster) leader() (*launch.Member, error) {
 	endpoints, err := d.cluster.Endpoints()
 	if err != nil {
 		return nil, err

@@ -19,9 +19,10 @@ import (
 	"syscall"
 	"time"
 
-	"dev.etcdj/testing/bench/corpus"
-	"dev.etcdj/testing/bench/replay"
 	"dev.etcdj/testing/launch"
+	"dev.etcdj/testing/replay"
+	"dev.etcdj/testing/replay/corpus"
+	"dev.etcdj/testing/verdict"
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	"golang.org/x/sync/errgroup"
 )
@@ -43,7 +44,7 @@ type Config struct {
 	// Writes is how many writes of the load each leader of each state must acknowledge.
 	Writes int
 	// Report gets each check as it ends. Notes gets figures that are not judged.
-	Report func(replay.Check)
+	Report func(verdict.Check)
 	Notes  io.Writer
 }
 
@@ -105,7 +106,7 @@ func (r *run) stage(name string, steps ...func() error) {
 	if err := inOrder(steps...); err != nil {
 		r.failed, problem = true, err.Error()
 	}
-	r.Report(replay.Check{Name: fmt.Sprintf("%s (%.1f s)", name, time.Since(began).Seconds()), Problem: problem})
+	r.Report(verdict.Check{Name: fmt.Sprintf("%s (%.1f s)", name, time.Since(began).Seconds()), Problem: problem})
 }
 
 // inOrder stops at the first step that fails.

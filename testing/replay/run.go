@@ -8,7 +8,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"dev.etcdj/testing/bench/corpus"
+	"dev.etcdj/testing/replay/corpus"
 	clientv3 "go.etcd.io/etcd/client/v3"
 )
 

@@ -6,7 +6,6 @@ import (
 	"encoding/hex"
 	"encoding/json"
 	"errors"
-	"flag"
 	"fmt"
 	"io"
 	"math"
@@ -20,9 +19,10 @@ import (
 	"strings"
 	"time"
 
-	"dev.etcdj/testing/bench/corpus"
-	"dev.etcdj/testing/bench/replay"
 	"dev.etcdj/testing/launch"
+	"dev.etcdj/testing/replay"
+	"dev.etcdj/testing/replay/corpus"
+	"dev.etcdj/testing/verdict"
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"go.uber.org/zap"
@@ -38,15 +38,15 @@ var s3Environment = []string{"AWS_ACCESS_KEY_ID=etcd-j", "AWS_SECRET_ACCESS_KEY=
 // disaster loses a cluster under load again and again. Each round runs on the cluster that the round before it has
 // restored, with the same cluster ID and the same backup URL.
 type disaster struct {
-	root, dir   string
-	server, utl []string
-	basePort    int
-	outageTime  time.Duration
+	*options
+	dir        string
+	utl        []string
+	outageTime time.Duration
 
 	location []string // the flags that name the backup, for the server and the offline tool
 	proxy    *storeProxy
 	corpus   *corpus.Corpus
-	cluster  *Cluster
+	cluster  *launch.Cluster
 	client   *clientv3.Client
 	load     *replay.Steady
 }
@@ -54,10 +54,8 @@ type disaster struct {
 // restoredPoint is what `etcdutl-j backup restore -w json` prints.
 type restoredPoint struct{ Timeline, Revision int64 }
 
-func disasterCommand(args []string) error {
-	tool := os.Getenv("ETCDJ_BENCH_TOOL")
-	d := &disaster{root: filepath.Dir(filepath.Dir(tool))}
-	flags := flag.NewFlagSet("disaster", flag.ExitOnError)
+func disasterCommand(o *options, args []string) error {
+	d, flags := &disaster{options: o}, o.flags
 	var names, list []string
 	for _, kind := range disasterKinds {
 		names = append(names, kind.name)
@@ -65,12 +63,11 @@ func disasterCommand(args []string) error {
 	}
 	rounds := flags.Int("rounds", len(names), "how often all members are killed")
 	kinds := flags.String("kinds", strings.Join(names, ","), "the rounds take turns among these; a+b is both in one round:"+strings.Join(list, "")+"\n")
-	server := flags.String("us", os.Getenv("ETCDJ_BENCH_US"), "command that starts etcd-j; a script must exec the JVM")
-	utl := flags.String("utl", tool, "command that starts etcdutl-j")
-	folder := flags.String("folder", filepath.Join(os.TempDir(), "etcd-j-bench"), "where the data is kept")
-	flags.IntVar(&d.basePort, "base-port", 26000, "first of the 20 ports used")
+	utl := flags.String("utl", filepath.Join(root, "bin/etcdutl-j"), "command that starts etcdutl-j")
 	flags.DurationVar(&d.outageTime, "outage", 2*time.Minute, "how long the store is down in a round of that kind")
-	flags.Parse(args)
+	if err := o.parse(args); err != nil {
+		return err
+	}
 	var plan [][]disasterKind
 	for round := range strings.SplitSeq(*kinds, ",") {
 		var faults []disasterKind
@@ -82,20 +79,19 @@ func disasterCommand(args []string) error {
 		}
 		plan = append(plan, faults)
 	}
-	d.server, d.utl = strings.Fields(*server), strings.Fields(*utl)
-	if flags.NArg() > 0 || *rounds < 1 || tool == "" || len(d.server) == 0 || len(d.utl) == 0 {
-		return errors.New("usage: testing/bench/run disaster [flags], with at least one round")
+	if d.utl = strings.Fields(*utl); *rounds < 1 || len(d.utl) == 0 {
+		return errors.New("--rounds must be positive, and --utl must name a command")
 	}
-	var err error
-	if d.dir, err = filepath.Abs(filepath.Join(*folder, fmt.Sprint("disaster-", d.basePort))); err != nil {
-		return err
-	}
+	d.dir = filepath.Join(o.folder, fmt.Sprint("disaster-", o.basePort))
 	passed, err := d.run(*rounds, plan)
 	if err != nil {
 		fmt.Printf("FAILED round %d: %v\nThe logs are in %s.\n%d passed, 1 failed\n", passed+1, err, d.dir, passed)
-		return errReported
+		return verdict.ErrReported
 	}
 	fmt.Printf("%d passed, 0 failed\n", passed)
+	if o.keep {
+		return nil
+	}
 	return os.RemoveAll(d.dir)
 }
 
@@ -111,7 +107,8 @@ func (d *disaster) run(rounds int, plan [][]disasterKind) (passed int, err error
 	if d.corpus, err = corpus.Load(); err != nil {
 		return 0, err
 	}
-	side := Side{Name: us, Command: d.server, Env: s3Environment}
+	side := d.server
+	side.Env = s3Environment
 	if side.Flags, err = d.backupFlags(); err != nil {
 		return 0, err
 	}
@@ -119,7 +116,7 @@ func (d *disaster) run(rounds int, plan [][]disasterKind) (passed int, err error
 	if d.cluster, err = launch.StartCluster(side, 3, d.basePort, filepath.Join(d.dir, "members")); err != nil {
 		return 0, err
 	}
-	defer func() { d.cluster.Kill() }()
+	defer d.cluster.Kill()
 	d.client, err = clientv3.New(clientv3.Config{Endpoints: d.endpoints(), Logger: zap.NewNop(), DialOptions: []grpc.DialOption{replay.QuickReconnect}})
 	if err != nil {
 		return 0, err
@@ -139,7 +136,7 @@ func (d *disaster) startStore() (stop func(), err error) {
 	if d.proxy, err = startStoreProxy(fmt.Sprint("127.0.0.1:", d.basePort+9), "127.0.0.1:"+port); err != nil {
 		return nil, err
 	}
-	server, err := launch.Start(exec.Command(filepath.Join(d.root, "testing/bench/s3-server"), filepath.Join(d.dir, "s3"), port),
+	server, err := launch.Start(exec.Command(filepath.Join(root, "testing/bench/s3-server"), filepath.Join(d.dir, "s3"), port),
 		filepath.Join(d.dir, "s3.log"))
 	if err != nil {
 		return nil, err
@@ -171,7 +168,7 @@ func (d *disaster) backupFlags() (flags []string, err error) {
 	source := "this test, because helm is not on the PATH"
 	if _, err := exec.LookPath("helm"); err == nil {
 		source = "the chart"
-		render := exec.Command(filepath.Join(d.root, "testing/helm/chart"), "--print-command", "--set",
+		render := exec.Command(filepath.Join(root, "testing/helm/chart"), "--print-command", "--set",
 			"backup.url="+url+",backup.s3.endpoint="+endpoint+",backup.encryptionKeySecret=key")
 		render.Stderr = os.Stderr
 		out, err := render.Output()
@@ -334,12 +331,12 @@ func (d *disaster) compare(revision int64) (uint32, error) {
 
 // lostHash starts a quorum of the lost members once more, without backup, and then deletes their data.
 func (d *disaster) lostHash(ctx context.Context, revision int64) (*pb.HashKVResponse, error) {
-	lost := &Cluster{Side: Side{Name: us, Command: d.server}}
+	lost := &launch.Cluster{Side: d.server}
 	for _, m := range d.cluster.Members {
 		lost.Add(m.Identity).DataDir += "-lost"
 		defer os.RemoveAll(m.DataDir + "-lost")
 	}
-	quorum := &Cluster{Side: lost.Side, Members: lost.Members[:2]}
+	quorum := &launch.Cluster{Side: lost.Side, Members: lost.Members[:2]}
 	for _, m := range quorum.Members {
 		if err := m.Start(); err != nil {
 			return nil, err
@@ -353,7 +350,7 @@ func (d *disaster) lostHash(ctx context.Context, revision int64) (*pb.HashKVResp
 }
 
 // hashKV waits until the member has applied all that is committed.
-func hashKV(ctx context.Context, m *Member, revision int64) (*pb.HashKVResponse, error) {
+func hashKV(ctx context.Context, m *launch.Member, revision int64) (*pb.HashKVResponse, error) {
 	conn, err := m.Dial()
 	if err != nil {
 		return nil, err
@@ -369,7 +366,7 @@ func hashKV(ctx context.Context, m *Member, revision int64) (*pb.HashKVResponse,
 func (d *disaster) awaitBackup() error {
 	began := time.Now()
 	return await("the backup catches up", func() bool {
-		return slices.ContainsFunc(d.cluster.Members, func(m *Member) bool {
+		return slices.ContainsFunc(d.cluster.Members, func(m *launch.Member) bool {
 			waited := min(time.Since(began), mostMissing)
 			return metric(m, "etcdj_backup_uploader") == 1 && metric(m, "etcdj_backup_age_seconds") < waited.Seconds()
 		})
@@ -386,7 +383,7 @@ func (d *disaster) backupAge() time.Duration {
 }
 
 // metric returns a value without labels, or infinity if the member has none.
-func metric(m *Member, name string) float64 {
+func metric(m *launch.Member, name string) float64 {
 	client := http.Client{Timeout: 5 * time.Second}
 	reply, err := client.Get(m.ClientURL + "/metrics")
 	if err != nil {

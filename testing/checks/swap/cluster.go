@@ -17,8 +17,8 @@ import (
 	"syscall"
 	"time"
 
-	"dev.etcdj/testing/bench/replay"
 	"dev.etcdj/testing/launch"
+	"dev.etcdj/testing/replay"
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"go.uber.org/zap"
 	"google.golang.org/grpc"

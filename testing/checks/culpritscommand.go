@@ -4,17 +4,19 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"flag"
 	"fmt"
-	"os"
 	"os/exec"
+	"path/filepath"
 	"slices"
 	"strings"
 	"syscall"
 	"time"
 
-	"dev.etcdj/testing/bench/culprit"
-	"dev.etcdj/testing/bench/replay"
+	"dev.etcdj/testing/checks/culprit"
+	"dev.etcdj/testing/launch"
+	"dev.etcdj/testing/replay"
+	"dev.etcdj/testing/replay/corpus"
+	"dev.etcdj/testing/verdict"
 )
 
 const (
@@ -24,53 +26,59 @@ const (
 	commandLimit = 30 * time.Second
 	// culpritLife covers two whole samples of the history.
 	culpritLife = 30 * time.Second
-	// shortCulprits suits CI, where a busy machine may take seconds to start etcdctl-j.
-	shortCulprits = "--members 1 --tls=false --nodes 200 --pods 200 --events 100 --warmup 0 --seconds 2 --within 30s --healthy 20s"
 )
 
 // inquiry asks etcdctl-j about a cluster under the replay.
 type inquiry struct {
-	*stage
+	*replay.Stage
+	nodes                  int
+	corpus                 *corpus.Corpus
 	ctl                    string
 	within, healthy, later time.Duration
 }
 
 // culpritsCommand plants one culprit after the other under the replay, and checks that etcdctl-j names it in time.
 // Then it kills the leader, and checks that `doctor` still names them all.
-func culpritsCommand(args []string) error {
+func culpritsCommand(o *options, args []string) error {
 	// `top` covers a minute, so the fill would head its lists after a shorter warm-up.
-	defaults := "--members 3 --nodes 1000 --pods 10000 --events 5000 --warmup 60 --seconds 5"
-	if len(args) > 0 && args[0] == "short" {
-		defaults, args = shortCulprits, args[1:]
+	members, pods, events, warmup, lead := 3, 10_000, 5000, time.Minute, 5*time.Second
+	q := inquiry{nodes: 1000, within: 10 * time.Second, healthy: 2 * time.Minute}
+	// The short form suits a busy machine, which may take seconds to start etcdctl-j.
+	short := len(args) > 0 && args[0] == "short"
+	if short {
+		members, pods, events, warmup, lead = 1, 200, 100, 0, 2*time.Second
+		q, args = inquiry{nodes: 200, within: 30 * time.Second, healthy: 20 * time.Second}, args[1:]
 	}
-	var q inquiry
-	o, err := parseStaged("culprits", defaults, args, func(flags *flag.FlagSet) {
-		flags.StringVar(&q.ctl, "ctl", os.Getenv("ETCDJ_BENCH_CTL"), "`path` of etcdctl-j")
-		flags.DurationVar(&q.within, "within", 10*time.Second, "`time` from the planting of a culprit to the end of the command that names it")
-		flags.DurationVar(&q.healthy, "healthy", 2*time.Minute, "`time` of the replay before the first culprit, in which the history must show no trouble")
-		flags.DurationVar(&q.later, "later", 30*time.Second, "`time` from the last incident until doctor must tell of all")
-	})
+	o.flags.StringVar(&q.ctl, "ctl", filepath.Join(root, "bin/etcdctl-j"), "`path` of etcdctl-j")
+	o.flags.DurationVar(&q.within, "within", q.within, "`time` from the planting of a culprit to the end of the command that names it")
+	o.flags.DurationVar(&q.healthy, "healthy", q.healthy, "`time` of the replay before the first culprit, in which the history must show no trouble")
+	o.flags.DurationVar(&q.later, "later", 30*time.Second, "`time` from the last incident until doctor must tell of all")
+	err := o.parse(args)
 	if err != nil {
 		return err
-	}
-	if len(o.sides) > 1 || o.sides[0].Name != us || o.rounds > 1 || o.page != "" {
-		return errors.New("culprits runs once, on etcd-j alone, and writes no page")
 	}
 	// The launcher builds what is missing at its first run.
 	if output, err := exec.Command(q.ctl, "version").CombinedOutput(); err != nil {
 		return fmt.Errorf("cannot run etcdctl-j: %w: %s", err, output)
 	}
-	if q.stage, err = o.openStage(o.sides[0], o.nodes[0]); err != nil {
+	config := replay.Config{Size: replay.SizeOf(q.nodes).WithPods(pods), PageSize: 10_000, Drain: 30 * time.Second}
+	config.Size.Events, o.server.Secure = events, !short
+	if q.Stage, err = o.openStage(members, &config); err != nil {
 		return err
 	}
-	defer q.close()
-	if err := q.warm(o.nodes[0]); err != nil {
-		return err
+	defer q.Close()
+	if q.corpus = config.Corpus; warmup > 0 {
+		if _, err := q.Play("the warm-up", replay.WarmUp(q.nodes, warmup)); err != nil {
+			return err
+		}
+		if err := q.Tidy(""); err != nil {
+			return err
+		}
 	}
-	var checks []replay.Check
+	var checks []verdict.Check
 	scene := q.scene()
 	stop := make(chan struct{})
-	result, err := q.playRound("the replay", replay.Round{Rates: replay.SizeOf(o.nodes[0]), Warmup: o.seconds, Stop: stop,
+	result, err := q.Play("the replay", replay.Round{Rates: replay.SizeOf(q.nodes), Warmup: lead, Stop: stop,
 		Duration: q.healthy + time.Duration(len(culprit.All)+1)*(q.within+commandLimit+culpritLife), CompactEvery: 10 * time.Second,
 		Measure: func() func() {
 			checks = q.inquire(scene)
@@ -84,22 +92,23 @@ func culpritsCommand(args []string) error {
 	if err != nil {
 		return err
 	}
-	return conclude(slices.Concat(checks, remembered, about("the replay", rounds{result}.delivered())))
+	return verdict.Conclude(slices.Concat(checks, remembered, verdict.About("the replay", replay.Delivered(result))))
 }
 
 // recall kills and restarts the leader, and then the culprits' member. Later it asks what has happened.
-func (q inquiry) recall(scene culprit.Scene) (checks []replay.Check, err error) {
-	members := q.bench.Cluster.Members
-	if q.bench.Endpoints, err = q.bench.Cluster.Endpoints(); err != nil {
+func (q inquiry) recall(scene culprit.Scene) (checks []verdict.Check, err error) {
+	members := q.Cluster.Members
+	endpoints, err := q.Cluster.Endpoints()
+	if err != nil {
 		return nil, err
 	}
-	leader := q.bench.leader()
-	for _, member := range slices.Compact([]*Member{leader, members[len(members)-1]}) {
+	leader := q.Cluster.At(endpoints[0])
+	for _, member := range slices.Compact([]*launch.Member{leader, members[len(members)-1]}) {
 		// A member that is killed loses what it has not sampled yet.
 		time.Sleep(11 * time.Second)
 		member.Kill()
 		time.Sleep(3 * time.Second)
-		if err := errors.Join(member.Start(), q.bench.Cluster.AwaitReady(time.Minute)); err != nil {
+		if err := errors.Join(member.Start(), q.Cluster.AwaitReady(time.Minute)); err != nil {
 			return nil, err
 		}
 	}
@@ -109,7 +118,7 @@ func (q inquiry) recall(scene culprit.Scene) (checks []replay.Check, err error) 
 		return nil, err
 	}
 	check := func(what string, err error) {
-		checks = append(checks, must(fmt.Sprintf("%v after the restarts, `doctor` names %s", q.later, what), err == nil, "%v", err))
+		checks = append(checks, verdict.Must(fmt.Sprintf("%v after the restarts, `doctor` names %s", q.later, what), err == nil, "%v", err))
 	}
 	for _, c := range culprit.All {
 		check(c.Name, c.Remembered(scene, answer.History))
@@ -124,26 +133,26 @@ func (q inquiry) recall(scene culprit.Scene) (checks []replay.Check, err error) 
 
 func (q inquiry) scene() culprit.Scene {
 	// The command asks the first member, so it must find a culprit at the last one by itself.
-	last := len(q.endpoints) - 1
-	member := q.bench.Cluster.Members[last]
-	_, address, _ := strings.Cut(q.endpoints[last], "://")
-	scene := culprit.Scene{Member: member.Name, PID: member.PID(), Address: address, Corpus: q.config.Corpus, PodRate: replay.SizeOf(q.nodes[0]).PodRate}
-	if pki := q.bench.Cluster.Side.PKI; pki != nil {
+	last := len(q.URLs) - 1
+	member := q.Cluster.Members[last]
+	_, address, _ := strings.Cut(q.URLs[last], "://")
+	scene := culprit.Scene{Member: member.Name, PID: member.PID(), Address: address, Corpus: q.corpus, PodRate: replay.SizeOf(q.nodes).PodRate}
+	if pki := q.Cluster.Side.PKI; pki != nil {
 		scene.TLS = pki.Client
 	}
 	return scene
 }
 
-func (q inquiry) inquire(scene culprit.Scene) []replay.Check {
+func (q inquiry) inquire(scene culprit.Scene) []verdict.Check {
 	time.Sleep(q.healthy)
 	answer, err := q.ask("doctor --since " + q.healthy.String())
 	if err == nil {
-		err = errors.Join(answer.NothingFound(), answer.History.NoTrouble(len(q.endpoints)))
+		err = errors.Join(answer.NothingFound(), answer.History.NoTrouble(len(q.URLs)))
 	}
-	checks := []replay.Check{must(fmt.Sprintf("`doctor` finds nothing in a healthy %v", q.healthy), err == nil, "%v", err)}
+	checks := []verdict.Check{verdict.Must(fmt.Sprintf("`doctor` finds nothing in a healthy %v", q.healthy), err == nil, "%v", err)}
 	for _, c := range culprit.All {
 		err := q.find(c, scene)
-		checks = append(checks, must(fmt.Sprintf("`%s` names %s within %v", c.Command, c.Name, q.within), err == nil, "%v", err))
+		checks = append(checks, verdict.Must(fmt.Sprintf("`%s` names %s within %v", c.Command, c.Name, q.within), err == nil, "%v", err))
 	}
 	return checks
 }
@@ -166,9 +175,9 @@ func (q inquiry) find(c culprit.Culprit, scene culprit.Scene) error {
 		case err == nil && took > q.within:
 			err = fmt.Errorf("it is named only after %.1f s", took.Seconds())
 		case err == nil:
-			q.say("%s is named after %.1f s", c.Name, took.Seconds())
+			q.Cluster.Side.Say("%s is named after %.1f s", c.Name, took.Seconds())
 		case took+askEvery < q.within:
-			q.say("after %.1f s, %v", took.Seconds(), err)
+			q.Cluster.Side.Say("after %.1f s, %v", took.Seconds(), err)
 			continue
 		}
 		time.Sleep(culpritLife - took)
@@ -180,7 +189,7 @@ func (q inquiry) find(c culprit.Culprit, scene culprit.Scene) error {
 func (q inquiry) ask(command string) (answer culprit.Answer, err error) {
 	ctx, cancel := context.WithTimeout(context.Background(), commandLimit)
 	defer cancel()
-	ctl := exec.CommandContext(ctx, q.ctl, append(strings.Fields(command), "-w", "json", "--endpoints", q.bench.Cluster.Members[0].ClientURL)...)
+	ctl := exec.CommandContext(ctx, q.ctl, append(strings.Fields(command), "-w", "json", "--endpoints", q.Cluster.Members[0].ClientURL)...)
 	// An operator's shell is a session of its own. Where Linux shares the CPU by session, the command then does not
 	// compete with each thread of the members and the replay.
 	ctl.SysProcAttr = &syscall.SysProcAttr{Setsid: true}

@@ -4,14 +4,17 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 	"sync"
 	"syscall"
 	"time"
 
-	"dev.etcdj/testing/bench/ordinary"
-	"dev.etcdj/testing/bench/replay"
+	"dev.etcdj/testing/checks/ordinary"
+	"dev.etcdj/testing/launch"
+	"dev.etcdj/testing/verdict"
 )
 
 const (
@@ -24,14 +27,15 @@ const (
 )
 
 type ordinaryOptions struct {
-	setup
+	*options
+	etcd         launch.Side
 	tight, steps bool
 }
 
 // ordinaryCommand runs generated work on etcd, and then on etcd-j with a memory limit that follows from etcd's peak.
-func ordinaryCommand(args []string) error {
-	o := ordinaryOptions{setup: setup{rounds: 1}}
-	flags, finish := o.someFlags("ordinary", "")
+func ordinaryCommand(shared *options, args []string) error {
+	o, flags := ordinaryOptions{options: shared}, shared.flags
+	etcd := flags.String("etcd", "", "`command` that starts real etcd (default: that of testing/oracle)")
 	help := "run only the seeds of this kind:"
 	for _, k := range ordinary.Kinds {
 		help += fmt.Sprintf("\n  %-16s %s", k.Name, k.About)
@@ -42,7 +46,9 @@ func ordinaryCommand(args []string) error {
 	list := flags.Bool("list", false, "print the work of each seed, and run nothing")
 	flags.BoolVar(&o.tight, "tight", false, fmt.Sprintf("limit etcd-j to etcd's peak plus %d MiB (default: twice the peak, and at least %d MiB)", tightMarginMiB, ordinaryLimitMiB))
 	flags.BoolVar(&o.steps, "steps", false, "print the time of each step")
-	flags.Parse(args)
+	if err := o.parse(args); err != nil {
+		return err
+	}
 	works, err := drawWorks(*seeds, *kind)
 	if err != nil {
 		return err
@@ -56,29 +62,41 @@ func ordinaryCommand(args []string) error {
 		}
 		return nil
 	}
-	if err := finish(); err != nil {
+	if o.etcd = (launch.Side{Name: "etcd", Command: strings.Fields(*etcd)}); len(o.etcd.Command) == 0 {
+		folder, err := buildEtcd("3.7")
+		if err != nil {
+			return err
+		}
+		o.etcd.Command = []string{filepath.Join(folder, "etcd")}
+	}
+	if err := launch.CheckDisk(o.folder); err != nil {
 		return err
 	}
-	var checks []replay.Check
+	var checks []verdict.Check
 	for _, work := range works {
 		fmt.Fprintln(os.Stderr, work)
-		check := replay.Check{Name: work.String()}
+		check := verdict.Check{Name: work.String()}
 		if err := o.check(work); err != nil {
 			check.Problem = strings.ReplaceAll(err.Error(), "\n", "; ")
 			fmt.Fprintln(os.Stderr, "  failed:", check.Problem)
 		}
 		checks = append(checks, check)
 	}
-	return conclude(checks)
+	return verdict.Conclude(checks)
 }
 
 func drawWorks(seeds, kind string) (works []ordinary.Work, err error) {
 	for part := range strings.SplitSeq(seeds, ",") {
-		ends, err := numbers("seeds", strings.Replace(part, "-", ",", 1), 1, 1_000_000)
-		if err != nil {
-			return nil, err
+		from, to, isRange := strings.Cut(part, "-")
+		if !isRange {
+			to = from
 		}
-		for seed := slices.Min(ends); seed <= slices.Max(ends); seed++ {
+		first, err1 := strconv.Atoi(from)
+		last, err2 := strconv.Atoi(to)
+		if errors.Join(err1, err2) != nil || first < 1 || last < first || last > 1_000_000 {
+			return nil, fmt.Errorf("--seeds: %q is not a seed or a range of seeds from 1 to 1000000", part)
+		}
+		for seed := first; seed <= last; seed++ {
 			if work := ordinary.Draw(seed); kind == "" || kind == work.Name {
 				works = append(works, work)
 			}
@@ -91,7 +109,7 @@ func drawWorks(seeds, kind string) (works []ordinary.Work, err error) {
 }
 
 func (o *ordinaryOptions) check(work ordinary.Work) error {
-	etcd, ours := o.sides[0], o.sides[1]
+	etcd, ours := o.etcd, o.server
 	reference, peakMiB, err := o.runOn(etcd, work, nil)
 	if err != nil {
 		return fmt.Errorf("etcd itself failed: %w", err)
@@ -109,23 +127,28 @@ func (o *ordinaryOptions) check(work ordinary.Work) error {
 }
 
 // runOn runs the work on a new cluster. The peak is the most anonymous memory that one member had.
-func (o *ordinaryOptions) runOn(side Side, work ordinary.Work, reference ordinary.Result) (result ordinary.Result, peakMiB uint64, err error) {
+func (o *ordinaryOptions) runOn(side launch.Side, work ordinary.Work, reference ordinary.Result) (result ordinary.Result, peakMiB uint64, err error) {
 	title := strings.Join(append([]string{side.Name}, side.Flags...), " ")
 	side.Flags = slices.Concat(side.Flags, ordinary.MemberFlags)
 	side.PeerRoundTrip, side.SyncDelay, side.Secure = work.PeerRoundTrip, work.SyncDelay, work.TLS
-	b, err := o.newBench(side, work.Members)
+	cluster, err := launch.StartCluster(side, work.Members, o.basePort, o.dataDir())
 	if err != nil {
 		return nil, 0, err
 	}
-	defer b.Cluster.Stop()
-	c := &ordinaryCluster{Cluster: b.Cluster}
-	peak := watchPeakOf(c.anonymousBytes)
+	cluster.Keep = o.keep
+	defer cluster.Stop()
+	endpoints, err := cluster.Endpoints()
+	if err != nil {
+		return nil, 0, err
+	}
+	c := &ordinaryCluster{Cluster: cluster}
+	peak := launch.WatchPeak(c.anonymousBytes)
 	withTLS := map[string]string{}
 	for i, endpoint := range c.SecureEndpoints() {
 		withTLS[c.Members[i].Endpoint()] = endpoint
 	}
-	result, err = work.Run(ordinary.Cluster{Endpoints: b.Endpoints, TLSEndpoints: withTLS, TakeAway: c.takeAway, SnapshotsReceived: snapshotsReceived}, reference)
-	peakMiB = peak.stop() / mib
+	result, err = work.Run(ordinary.Cluster{Endpoints: endpoints, TLSEndpoints: withTLS, TakeAway: c.takeAway, SnapshotsReceived: snapshotsReceived}, reference)
+	peakMiB = peak() >> 20
 	fmt.Fprintf(os.Stderr, "  %s: %d steps in %.1f s, peak %d MiB\n", title, len(result), result.Took().Seconds(), peakMiB)
 	if o.steps {
 		for _, step := range result {
@@ -136,7 +159,7 @@ func (o *ordinaryOptions) runOn(side Side, work ordinary.Work, reference ordinar
 }
 
 type ordinaryCluster struct {
-	*Cluster
+	*launch.Cluster
 	// starting is held while a member's process is replaced.
 	starting sync.Mutex
 }
@@ -145,7 +168,7 @@ func (c *ordinaryCluster) anonymousBytes() (most uint64) {
 	c.starting.Lock()
 	defer c.starting.Unlock()
 	for _, m := range c.Members {
-		most = max(most, statusField(fmt.Sprintf("/proc/%d/status", m.PID()), "RssAnon:")<<10)
+		most = max(most, launch.StatusField(fmt.Sprintf("/proc/%d/status", m.PID()), "RssAnon:")<<10)
 	}
 	return most
 }
@@ -171,5 +194,5 @@ func (c *ordinaryCluster) takeAway(endpoint string, kill bool) (bringBack func()
 }
 
 func snapshotsReceived(endpoint string) (uint64, error) {
-	return sumMetrics("http://"+endpoint, "etcd_network_snapshot_receive_success{")
+	return launch.SumMetrics("http://"+endpoint, "etcd_network_snapshot_receive_success{")
 }

@@ -5,6 +5,8 @@ import (
 	"math"
 	"slices"
 	"time"
+
+	"dev.etcdj/testing/verdict"
 )
 
 // A size is carried only when the 99th percentiles are below these limits.
@@ -175,23 +177,20 @@ func (r *Result) noteCatchUp(h, steady *history) int {
 	return index
 }
 
-// Check is one condition of the verdict. It has passed when Problem is empty.
-type Check struct{ Name, Problem, Example string }
-
-func check(name string, failed bool, problem, example string) Check {
+func check(name string, failed bool, problem, example string) verdict.Check {
 	if !failed {
-		return Check{Name: name}
+		return verdict.Check{Name: name}
 	}
-	return Check{name, problem, example}
+	return verdict.Check{Name: name, Problem: problem, Example: example}
 }
 
-func (c Calls) check(name, problem string) Check {
+func (c Calls) check(name, problem string) verdict.Check {
 	return check(name, c.Failed > 0, fmt.Sprintf("%s: %d", problem, c.Failed), fmt.Sprint(c.FirstError))
 }
 
 // DeliveryChecks are the conditions that hold on a machine of any speed.
-func (r *Result) DeliveryChecks() []Check {
-	checks := []Check{
+func (r *Result) DeliveryChecks() []verdict.Check {
+	checks := []verdict.Check{
 		check("the load produces events", r.Writes.Succeeded == 0 || r.ExpectedEvents == 0, "no write succeeded", ""),
 		r.Starts.check("an API server starts", "failed starts of an API server"),
 		r.Compactions.check("compactions succeed", "failed compactions"),
@@ -199,7 +198,20 @@ func (r *Result) DeliveryChecks() []Check {
 	return append(checks, r.Faults.checks()...)
 }
 
-func (f *Faults) checks() (checks []Check) {
+// Delivered makes one check of the DeliveryChecks of several rounds.
+func Delivered(rounds ...*Result) verdict.Check {
+	const name = "no watch ends, and every event arrives"
+	for _, result := range rounds {
+		for _, c := range result.DeliveryChecks() {
+			if c.Problem != "" {
+				return verdict.Check{Name: name, Problem: c.Problem, Example: c.Example}
+			}
+		}
+	}
+	return verdict.Check{Name: name}
+}
+
+func (f *Faults) checks() (checks []verdict.Check) {
 	for fault, found := range f {
 		text := faultTexts[fault]
 		checks = append(checks, check(text.guarantee, found.count > 0, fmt.Sprintf("%s: %d", text.broken, found.count), found.example))
@@ -208,8 +220,8 @@ func (f *Faults) checks() (checks []Check) {
 }
 
 // Verdict returns the reasons why the size is not carried, and none when it is.
-func (r *Result) Verdict() []Check {
-	below := func(name string, p99, limit time.Duration) Check {
+func (r *Result) Verdict() []verdict.Check {
+	below := func(name string, p99, limit time.Duration) verdict.Check {
 		return check(name, p99 >= limit, fmt.Sprintf("%s %d ms", name, p99.Round(time.Millisecond).Milliseconds()), fmt.Sprintf("the limit is %v", limit))
 	}
 	checks := append(r.DeliveryChecks(),
@@ -220,5 +232,5 @@ func (r *Result) Verdict() []Check {
 		below("write p99", r.WriteLatency.P99, writeLimit),
 		below("watch lag p99", r.Lag.P99, lagLimit),
 		below("GET p99", r.GetLatency.P99, getLimit))
-	return slices.DeleteFunc(checks, func(c Check) bool { return c.Problem == "" })
+	return slices.DeleteFunc(checks, func(c verdict.Check) bool { return c.Problem == "" })
 }

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"dev.etcdj/testing/verdict"
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/api/v3/mvccpb"
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
@@ -109,7 +110,7 @@ func correctScript() *script {
 		listed: []*mvccpb.KeyValue{kv("a", "1", 11), kv("b", "2", 12)}}
 }
 
-func problems(checks []Check) string {
+func problems(checks []verdict.Check) string {
 	var all []string
 	for _, c := range checks {
 		if c.Problem != "" {
