@@ -4,14 +4,14 @@
 # Clients write throughout; `figures` collects what they saw.
 # shellcheck source=testing/docs/scenes/waits.sh
 . "${BASH_SOURCE[0]%/*}/waits.sh"
-pids=() link='' audit='' began='' lease_ttl=${SITES_LEASE_TTL:-10}
+# shellcheck source=testing/lib/members.sh
+. "${BASH_SOURCE[0]%/*}/../../lib/members.sh"
+place_members . 2379 10 https
+link='' audit='' began='' lease_ttl=${SITES_LEASE_TTL:-10}
 
 site() { if (($1 < 3)); then echo a; else echo b; fi; }
 peer() { echo "https://site-$(site "$1"):$((2380 + 10 * $1))"; }
-client() { echo "https://127.0.0.1:$((2379 + 10 * $1))"; }
-clients() { for n; do client "$n"; done | paste -sd,; }
 about() { DATA_DIR=m$1.etcd NAME=m$1 PEER_URL=$(peer "$1"); }
-healthy() { for n; do until curl -fs --cacert ca.pem "$(client "$n")/health"; do sleep 0.1; done; done; }
 ids() { for n; do etcdctl member list | grep "$(peer "$n")" | cut -d, -f1; done | paste -sd' '; }
 listed() { etcdctl member list | awk -F', ' -v new="$NAME" '{ print ($3 == "" ? new : $3) "=" $4 }' | paste -sd,; }
 
@@ -35,20 +35,17 @@ make_credentials() {
 
 # member N [FLAG…]
 member() {
-  ETCDJ_JAVA_OPTIONS="${ETCDJ_JAVA_OPTIONS:-} -Djdk.net.hosts.file=$PWD/hosts-$(site "$1")" \
-    bin/etcd-j --name "m$1" --initial-cluster "m0=$(peer 0),m1=$(peer 1),m2=$(peer 2)" \
-    --listen-client-urls "$(client "$1")" --advertise-client-urls "$(client "$1")" \
+  rm -f "m$1.log"
+  ETCDJ_JAVA_OPTIONS="${ETCDJ_JAVA_OPTIONS:-} -Djdk.net.hosts.file=$PWD/hosts-$(site "$1")" start_member "$1" '0 1 2' bin/etcd-j \
     --cert-file member.pem --key-file member.key --auth-file users.yaml --bcrypt-cost 4 \
-    --peer-cert-file member.pem --peer-key-file member.key --peer-trusted-ca-file ca.pem --peer-client-cert-auth \
-    --listen-peer-urls "https://127.0.0.1:$((2380 + 10 * $1))" --initial-advertise-peer-urls "$(peer "$1")" "${@:2}" 2>"m$1.log" &
-  pids[$1]=$!
+    --peer-cert-file member.pem --peer-key-file member.key --peer-trusted-ca-file ca.pem --peer-client-cert-auth "${@:2}"
 }
 
 # start_added N [FLAG…]: the member may ask any other for the list, so each must have applied its addition.
 start_added() {
   local list
   list=$(listed)
-  for n in 0 1 2 3 4 5; do if [[ $n != "$1" && $list = *"m$n="* ]]; then healthy "$n"; fi; done
+  for n in 0 1 2 3 4 5; do if [[ $n != "$1" && $list = *"m$n="* ]]; then await_members "$n"; fi; done
   member "$1" --initial-cluster-state existing --initial-cluster "$list" "${@:2}"
 }
 
@@ -87,7 +84,7 @@ start_the_voters() {
   printf '127.0.0.1 localhost site-b\n127.0.2.1 site-a\n' >hosts-b
   connect_the_sites
   make_credentials
-  member 0; member 1; member 2; healthy 0 1 2
+  member 0; member 1; member 2; await_members 0 1 2
   etcdctl auth status | grep 'Status: true'
   all connected 0 1 2
   about 3
@@ -96,12 +93,12 @@ start_the_voters() {
 
 start_the_replica() {
   start_added 3 --replica
-  healthy 3
+  await_members 3
 }
 
 prepare_the_switch() {
-  add 4 --replica; healthy 4
-  add 5 --replica; healthy 5
+  add 4 --replica; await_members 4
+  add 5 --replica; await_members 5
   OLD_SITE=$(clients 0 1 2) NEW_SITE=$(clients 3 4 5) ID=$(ids 3)
   all connected 0 1 2 3 4 5
   begin_audit --endpoints "$OLD_SITE,$NEW_SITE"
@@ -131,8 +128,8 @@ lose_the_voters() {
   remove_the_others
   took 'the planned switch'
   for n in 0 1 2; do wait "${pids[n]}"; bin/etcdutl-j set-aside --data-dir "m$n.etcd"; done
-  add 0 --replica; healthy 0
-  add 1 --replica; healthy 1
+  add 0 --replica; await_members 0
+  add 1 --replica; await_members 1
   # By now a lease that nobody renewed would have expired.
   while ((${EPOCHREALTIME%.*} - ${began%.*} < 2 * lease_ttl)); do sleep 0.2; done
   end_audit 'the planned switch'
@@ -159,7 +156,7 @@ choose_the_survivor() {
 start_the_survivor() {
   member "$survivor" --replica
   ETCDCTL_ENDPOINTS=$(client "$survivor")
-  healthy "$survivor"
+  await_members "$survivor"
   etcdctl put after takeover
   took 'from the first command of the takeover to a write'
   end_audit 'the takeover'
@@ -180,7 +177,7 @@ bring_the_old_site_back() {
 
 check_the_returned_member() {
   start_added 3 --replica
-  healthy 3
+  await_members 3
   [ "$(ETCDCTL_ENDPOINTS=$(client 3) etcdctl get after --print-value-only)" = takeover ]
   kill "$link" "${pids[@]:0:2}" "${pids[3]}"
   wait

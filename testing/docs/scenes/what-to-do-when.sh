@@ -3,29 +3,24 @@
 # Each scene first checks what the commands before it have done.
 # shellcheck source=testing/docs/scenes/waits.sh
 . "${BASH_SOURCE[0]%/*}/waits.sh"
+# shellcheck source=testing/lib/members.sh
+. "${BASH_SOURCE[0]%/*}/../../lib/members.sh"
+place_members . 2379 10
 BACKUP_URL=file://$PWD/backup
-pids=() mode=() seen=0
+mode=() seen=0
 
-peer() { echo "http://127.0.0.1:$((2380 + 10 * $1))"; }
-client() { echo "http://127.0.0.1:$((2379 + 10 * $1))"; }
 about() { DATA_DIR=m$1.etcd NAME=m$1 PEER_URL=$(peer "$1"); }
-logs() { until grep -s "$2" "m$1.log"; do sleep 0.2; done; }
-healthy() { for n; do until curl -fs "$(client "$n")/health"; do sleep 0.2; done; done; }
 set_aside() { for n; do bin/etcdutl-j set-aside --data-dir "m$n.etcd"; done; }
 
 # member N [FLAG…]
 member() {
   rm -f "m$1.log"
-  bin/etcd-j --name "m$1" --backup-url "$BACKUP_URL" --initial-cluster "m0=$(peer 0),m1=$(peer 1),m2=$(peer 2)" \
-    --listen-client-urls "$(client "$1")" --advertise-client-urls "$(client "$1")" \
-    --listen-peer-urls "$(peer "$1")" --initial-advertise-peer-urls "$(peer "$1")" "${mode[@]}" "${@:2}" 2>"m$1.log" &
-  pids[$1]=$!
+  start_member "$1" '0 1 2' bin/etcd-j --backup-url "$BACKUP_URL" "${mode[@]}" "${@:2}"
 }
 
 stop_all() {
-  kill "${pids[@]}"
+  stop_members
   wait
-  pids=()
 }
 
 # recovered VALUE: the key has that value, at a revision that is new and has at most 14 digits.
@@ -38,7 +33,7 @@ recovered() {
 }
 
 make_a_mistake() {
-  member 0; member 1; member 2; healthy 0 1 2
+  member 0; member 1; member 2; await_members 0 1 2
   etcdctl put greeting hello
   etcdctl snapshot save backup.db
   until bin/etcdctl-j backup snapshot; do sleep 0.2; done
@@ -50,56 +45,56 @@ make_a_mistake() {
 check_the_restore_and_lose_it() {
   set_aside 1 2
   member 0; member 1
-  logs 1 'would form a second cluster'
+  await_log 1 'would form a second cluster'
   unset 'pids[1]'
-  healthy 0; recovered hello
-  logs 0 'uploaded a snapshot'
+  await_members 0; recovered hello
+  await_log 0 'uploaded a snapshot'
   if grep 'waiting to begin a new timeline' m0.log; then return 1; fi
   stop_all; set_aside 0
 }
 
 start_the_first() {
-  member 0; healthy 0; recovered hello
+  member 0; await_members 0; recovered hello
   about 1
 }
 
 start_the_learner() {
-  member 1 --initial-cluster-state existing --initial-cluster "m0=$(peer 0),m1=$(peer 1)"
+  member 1 --initial-cluster-state existing --initial-cluster "$(cluster 0 1)"
   ID=$(etcdctl member list | grep "$(peer 1)" | cut -d, -f1)
   caught_up "$(client 0)" "$(client 1)"
 }
 
 lose_the_quorum() {
-  healthy 0 1; stop_all
+  await_members 0 1; stop_all
   rm -r m1.etcd
   mode=(--auto-join --auto-join-insecure)
   member 0; member 1; member 2
-  logs 0 'has no quorum'
+  await_log 0 'has no quorum'
   about 0
 }
 
 stop_the_recovered_cluster() {
-  healthy 0 1 2; recovered hello
+  await_members 0 1 2; recovered hello
   stop_all; set_aside 1 2
 }
 
 bring_a_replaced_volume() {
   mv m2.etcd/set-aside-1 m2.etcd/member
   member 0; member 1; member 2
-  healthy 0 1; recovered hello
-  logs 2 'cluster was replaced'
+  await_members 0 1; recovered hello
+  await_log 2 'cluster was replaced'
   if wait "${pids[2]}"; then return 1; fi
   about 2
 }
 
 start_the_old_volume() {
   member 2
-  logs 2 'revoked the take-over'
-  logs 2 set-aside
+  await_log 2 'revoked the take-over'
+  await_log 2 set-aside
 }
 
 regret_it() {
-  healthy 2
+  await_members 2
   stop_all; set_aside 0 1 2
   about 0
   N=1
@@ -107,6 +102,6 @@ regret_it() {
 
 check_the_old_data() {
   mode=()
-  member 0; healthy 0; recovered mistake
+  member 0; await_members 0; recovered mistake
   stop_all
 }
