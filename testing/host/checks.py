@@ -15,12 +15,12 @@ from typing import NoReturn
 from guest import GuestError
 
 ROOT = Path(__file__).resolve().parents[2]
-sys.path.insert(0, str(ROOT / "testing/helm/lib"))
-import apiserver  # noqa: E402
+sys.path.insert(0, str(ROOT / "testing/lib"))
+import probes  # noqa: E402
 
 # The limit of one command or wait. Three members take minutes to start in the guest.
-PATIENCE_SECONDS = apiserver.PATIENCE_SECONDS = 1200
-Failure, run = apiserver.Failure, apiserver.run
+PATIENCE_SECONDS = probes.PATIENCE_SECONDS = 1200
+Failure, run = probes.Failure, probes.run
 ERRORS = (Failure, GuestError, OSError, HTTPException, subprocess.SubprocessError)
 
 

@@ -21,7 +21,8 @@ from concurrent.futures import ThreadPoolExecutor, wait
 from pathlib import Path
 from typing import Any
 
-from apiserver import PATIENCE_SECONDS, ApiServer, Failure, call, run
+from apiserver import ApiServer
+from probes import PATIENCE_SECONDS, Failure, call, run
 
 SERVICE_ACCOUNT = "/var/run/secrets/kubernetes.io/serviceaccount"
 

@@ -4,7 +4,8 @@ from collections.abc import Callable
 from pathlib import Path
 from typing import Any
 
-from apiserver import GATES_OF_1_37, ApiServer, Failure, run, wait_for
+from apiserver import GATES_OF_1_37, ApiServer
+from probes import Failure, run, wait_for
 
 Report = Callable[[str], None]
 ZONE = "topology.kubernetes.io/zone"

@@ -8,8 +8,8 @@ import threading
 import time
 from typing import Any
 
-from apiserver import Failure, call
 from node import Node, Pod
+from probes import Failure, call
 
 
 def encode(text: str) -> str:

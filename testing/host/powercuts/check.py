@@ -9,8 +9,8 @@ from collections.abc import Callable, Iterator
 from dataclasses import dataclass, field
 from pathlib import Path
 
-from apiserver import Failure
 from guest import GuestError
+from probes import Failure
 
 from .disk import read_log
 from .history import Contents, History, Phase, violations

@@ -5,7 +5,7 @@ import json
 from dataclasses import dataclass
 from typing import Any
 
-from apiserver import call
+from probes import call
 
 
 @dataclass(frozen=True)

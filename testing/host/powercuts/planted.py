@@ -1,7 +1,7 @@
 """Builds a member that does not sync its WAL, to show that the check finds a lost write."""
 from pathlib import Path
 
-from apiserver import Failure, run
+from probes import Failure, run
 
 ROOT = Path(__file__).resolve().parents[3]
 SOURCE = ROOT / "wal/src/main/java/dev/etcdj/wal/Wal.java"

@@ -3,8 +3,8 @@ import base64
 import shutil
 from pathlib import Path
 
-from apiserver import Failure, run
 from guest import Guest
+from probes import Failure, run
 
 from .disk import RecordingDisk
 from .members import LEADER, SUBJECT, VOTER

@@ -9,7 +9,7 @@ from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from pathlib import Path
 
-from apiserver import Failure, run
+from probes import Failure, run
 
 from .history import Contents, Row, digest
 from .members import CLUSTER, NEVER_MILLIS, SUBJECT, VOTER, Client, Member, encode

@@ -7,7 +7,7 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 from pathlib import Path
 
-from apiserver import Failure, run
+from probes import Failure, run
 
 from .disk import FLUSH, Record
 

@@ -7,8 +7,8 @@ from collections.abc import Callable, Iterator
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager, suppress
 
-from apiserver import Failure
 from guest import ADDRESS, Guest
+from probes import Failure
 
 from .disk import RecordingDisk
 from .history import Acknowledgement, History, Phase, value_of

@@ -1,85 +1,19 @@
-"""A real kube-apiserver on loopback, with RBAC and the controllers of StatefulSets, Deployments and Jobs, and the
-certificates that the chart's test needs."""
+"""A real kube-apiserver on loopback, with RBAC and the controllers of StatefulSets, Deployments and Jobs."""
 import http.client
 import json
 import os
 import ssl
 import subprocess
-import time
-from collections.abc import Callable
 from pathlib import Path
 from typing import Any
 
-PATIENCE_SECONDS = int(os.environ.get("CHART_PATIENCE", "180"))
+from certificates import Authority
+from probes import Failure, call, wait_for
 
 # The gates of 1.34 that are on by default in 1.37, and that change pods, Services or StatefulSets.
 GATES_OF_1_37 = "--feature-gates=" + ",".join(f"{gate}=true" for gate in (
     "ContainerRestartRules", "DeploymentReplicaSetTerminatingReplicas", "EnvFiles", "HostnameOverride", "ImageVolume",
     "MaxUnavailableStatefulSet", "PodTopologyLabelsAdmission", "RelaxedServiceNameValidation", "StrictIPCIDRValidation"))
-
-
-class Failure(Exception):
-    pass
-
-
-def run(*command: object, stdin: str | None = None) -> str:
-    """The output of a command that has to succeed."""
-    words = [str(word) for word in command]
-    done = subprocess.run(words, input=stdin, capture_output=True, text=True, timeout=PATIENCE_SECONDS)
-    if done.returncode != 0:
-        raise Failure(f"{' '.join(words)}\n{done.stdout}{done.stderr}")
-    return done.stdout
-
-
-def wait_for(what: str, condition: Callable[[], object]) -> None:
-    """A network error counts as "not yet"."""
-    end = time.monotonic() + PATIENCE_SECONDS
-    error = ""
-    while time.monotonic() < end:
-        try:
-            if condition():
-                return
-        except (OSError, http.client.HTTPException) as e:
-            error = f": {e!r}"
-        time.sleep(0.2)
-    raise Failure(f"timed out waiting until {what}{error}")
-
-
-def call(connection: http.client.HTTPConnection, path: str, token: str = "", body: object = None) -> bytes:
-    """A GET, or with a body a POST. Any status but 200 is an HTTPException."""
-    try:
-        connection.request("GET" if body is None else "POST", path, None if body is None else json.dumps(body),
-                           {"Authorization": token} if token else {})
-        response = connection.getresponse()
-        content = response.read()
-    except (OSError, http.client.HTTPException):
-        connection.close()
-        raise
-    if response.status != 200:
-        raise http.client.HTTPException(f"{response.status} {content.decode()}")
-    return content
-
-
-class Authority:
-    """A CA in a folder of its own."""
-
-    def __init__(self, folder: Path) -> None:
-        folder.mkdir()
-        self.folder = folder
-        self.file = folder / "ca.crt"
-        self.create("ca", "-subj", f"/CN={folder.name}", "-addext", "keyUsage=keyCertSign")
-
-    def create(self, name: str, *options: object) -> tuple[Path, Path]:
-        certificate, key = self.folder / f"{name}.crt", self.folder / f"{name}.key"
-        run("openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-days", 2,
-            "-out", certificate, "-keyout", key, *options)
-        return certificate, key
-
-    def issue(self, name: str, names: list[str]) -> tuple[Path, Path]:
-        """A certificate without a common name, and its key. `names` have the form DNS:host or IP:address."""
-        return self.create(name, "-subj", "/O=test", "-CA", self.file, "-CAkey", self.folder / "ca.key",
-                           "-addext", "basicConstraints=CA:FALSE", "-addext", "extendedKeyUsage=serverAuth,clientAuth",
-                           "-addext", "subjectAltName=" + ",".join(names))
 
 
 class ApiServer:
