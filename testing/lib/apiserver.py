@@ -8,6 +8,7 @@ from pathlib import Path
 from typing import Any
 
 from certificates import Authority
+from launcher import Member
 from probes import Failure, call, wait_for
 
 # The gates of 1.34 that are on by default in 1.37, and that change pods, Services or StatefulSets.
@@ -34,11 +35,10 @@ class ApiServer:
             "users": [{"name": "test", "user": {"token": "admin"}}],
             "contexts": [{"name": "test", "context": {"cluster": "test", "user": "test"}}]}))
         os.environ.update(KUBECONFIG=str(config), KUBECACHEDIR=str(folder / "cache"))
-        store = f"http://127.0.0.1:{port + 1}"
+        store = Member(folder, port + 1, "store")
         commands = [
-            ["etcd", f"--data-dir={folder}/store", "--unsafe-no-fsync", f"--listen-client-urls={store}",
-             f"--advertise-client-urls={store}", f"--listen-peer-urls=http://127.0.0.1:{port + 2}"],
-            ["kube-apiserver", f"--etcd-servers={store}", "--bind-address=127.0.0.1", f"--secure-port={port}",
+            ["etcd", *store.flags(), "--unsafe-no-fsync"],
+            ["kube-apiserver", f"--etcd-servers={store.url}", "--bind-address=127.0.0.1", f"--secure-port={port}",
              "--advertise-address=127.0.0.1", "--endpoint-reconciler-type=none", "--authorization-mode=RBAC",
              f"--token-auth-file={folder}/tokens", f"--tls-cert-file={certificate}", f"--tls-private-key-file={key}",
              "--service-account-issuer=test", f"--service-account-key-file={certificate}",

@@ -3,8 +3,10 @@ import base64
 import http.client
 import json
 from dataclasses import dataclass
+from pathlib import Path
 from typing import Any
 
+import launcher
 from probes import call
 
 
@@ -17,18 +19,16 @@ class Member:
     def peer_url(self) -> str:
         return f"http://127.0.0.1:{self.port + 1}"
 
-    def identity(self, data: object, clustered: bool = False) -> list[str]:
-        """The flags that a restore and a member have in common."""
-        cluster = ",".join(f"{each.name}={each.peer_url}" for each in (CLUSTER if clustered else [self]))
-        return [f"--name={self.name}", f"--data-dir={data}", f"--initial-cluster={cluster}",
-                f"--initial-advertise-peer-urls={self.peer_url}"]
+    def on(self, data: str | Path, clustered: bool = False) -> launcher.Member:
+        cluster = {each.name: each.peer_url for each in (CLUSTER if clustered else [self])}
+        member = launcher.Member(Path(), self.port, self.name, cluster)
+        member.data = Path(data)
+        return member
 
-    def flags(self, data: object, clustered: bool, address: str, election_millis: int) -> list[str]:
-        return [*self.identity(data, clustered), f"--listen-peer-urls={self.peer_url}",
-                f"--listen-client-urls=http://{address}:{self.port}",
-                f"--advertise-client-urls=http://127.0.0.1:{self.port}",
-                f"--election-timeout={election_millis}", f"--heartbeat-interval={election_millis // 10}",
-                f"--initial-election-tick-advance={str(election_millis != NEVER_MILLIS).lower()}"]
+
+def election_flags(millis: int) -> list[str]:
+    return [f"--election-timeout={millis}", f"--heartbeat-interval={millis // 10}",
+            f"--initial-election-tick-advance={str(millis != NEVER_MILLIS).lower()}"]
 
 
 # The longest election timeout, for a member that is not meant to campaign.

@@ -3,24 +3,17 @@ import base64
 import re
 import shutil
 import socket
-import subprocess
-import time
-from collections.abc import Callable, Iterator
-from contextlib import contextmanager
 from pathlib import Path
 
-from probes import Failure, run
+import launcher
+from probes import run
 
 from .history import Contents, Row, digest
-from .members import CLUSTER, NEVER_MILLIS, SUBJECT, VOTER, Client, Member, encode
+from .members import CLUSTER, NEVER_MILLIS, SUBJECT, VOTER, Client, Member, election_flags, encode
 
 PATIENCE_SECONDS = 90
 # The member's log is JSON, which escapes the quotes.
 RESTORE_ADVICE = re.compile(r'holds a restore that was cut off: remove \\?"([^"\\]+)\\?" and restore again')
-
-
-class Exited(Failure):
-    """The member ended before it served."""
 
 
 def require_free_ports() -> None:
@@ -34,31 +27,15 @@ class Recovery:
     def __init__(self, share: Path, snapshot: Path, work: Path) -> None:
         self.share, self.snapshot, self.work = share, snapshot, work
 
-    def log(self, member: Member) -> Path:
-        return self.work / f"{member.name}.log"
-
-    @contextmanager
-    def running(self, program: str, member: Member, flags: list[str], ready: Callable[[], bool]) -> Iterator[None]:
-        with self.log(member).open("wb") as log:
-            process = subprocess.Popen([str(self.share / program), *flags], stdout=log, stderr=log)
-        try:
-            deadline = time.monotonic() + PATIENCE_SECONDS
-            while not ready():
-                if process.poll() is not None:
-                    said = self.log(member).read_text().strip().rpartition("\n")[2]
-                    raise Exited(f"{member.name} exited with {process.returncode}: {said}")
-                if time.monotonic() > deadline:
-                    raise Failure(f"{member.name} did not serve within {PATIENCE_SECONDS} s")
-                time.sleep(0.05)
-            yield
-        finally:
-            process.kill()
-            process.wait()
+    def start(self, program: str, member: Member, data: Path, clustered: bool, election_millis: int) -> launcher.Member:
+        server = member.on(data, clustered)
+        server.log, server.patience_seconds = self.work / f"{member.name}.log", PATIENCE_SECONDS
+        return server.start(self.share / program, *election_flags(election_millis))
 
     def read(self, data: Path, clustered: bool = False) -> Contents:
         client = Client(SUBJECT.port)
-        flags = SUBJECT.flags(data, clustered, "127.0.0.1", 500)
-        with self.running("release/bin/etcd-j", SUBJECT, flags, client.serves):
+        with self.start("release/bin/etcd-j", SUBJECT, data, clustered, 500) as subject:
+            subject.wait_until(client.serves, "it serves")
             found = client.post("kv/range", key=encode(b"\0"), range_end=encode(b"\0")).get("kvs", [])
             rows = {base64.b64decode(row["key"]).decode(errors="replace"):
                     Row(digest(base64.b64decode(row.get("value", ""))), int(row["mod_revision"]), int(row["version"]))
@@ -72,9 +49,9 @@ class Recovery:
         """
         empty = self.work / VOTER.name
         shutil.rmtree(empty, ignore_errors=True)
-        flags = VOTER.flags(empty, True, "127.0.0.1", NEVER_MILLIS)
         # It starts first, because it exits if a peer says that it has run before.
-        with self.running("etcd", VOTER, flags, lambda: "serving peer traffic" in self.log(VOTER).read_text()):
+        with self.start("etcd", VOTER, empty, True, NEVER_MILLIS) as voter:
+            voter.wait_for_log("serving peer traffic")
             return self.read(data, clustered=True)
 
     def read_unfinished_restore(self, data: Path) -> tuple[Contents, bool]:
@@ -83,10 +60,10 @@ class Recovery:
         if any(data.glob("*")):
             try:
                 return self.read(data), False
-            except Exited as refusal:
-                advice = RESTORE_ADVICE.search(str(refusal))
+            except launcher.Exited as refusal:
+                advice = RESTORE_ADVICE.search(str(refusal).splitlines()[-1])
                 if not advice or not Path(advice[1]).is_relative_to(data):
                     raise
                 shutil.rmtree(advice[1])
-        run(self.share / "release/bin/etcdutl-j", "snapshot", "restore", self.snapshot, *SUBJECT.identity(data))
+        run(self.share / "release/bin/etcdutl-j", "snapshot", "restore", self.snapshot, *SUBJECT.on(data).identity())
         return self.read(data), True

@@ -12,7 +12,7 @@ from probes import Failure
 
 from .disk import RecordingDisk
 from .history import Acknowledgement, History, Phase, value_of
-from .members import LEADER, NEVER_MILLIS, SUBJECT, VOTER, Client, Member, encode
+from .members import LEADER, NEVER_MILLIS, SUBJECT, VOTER, Client, Member, election_flags, encode
 
 SHARE, RECORDED, UNRECORDED = "/share", "/mnt", "/var/tmp"
 PATIENCE_SECONDS = 900
@@ -31,7 +31,8 @@ class Process:
         self.log = f"{UNRECORDED}/{member.name}.log"
         self.client = Client(guest.port(member.port))
         # A short run takes Raft snapshots and drops entries only with such low limits.
-        command = [f"{SHARE}/{program}", *member.flags(data, clustered, ADDRESS, election_millis),
+        command = [f"{SHARE}/{program}", *member.on(data, clustered).flags(), *election_flags(election_millis),
+                   f"--listen-client-urls=http://{ADDRESS}:{member.port}",
                    "--snapshot-count=20", "--snapshot-catchup-entries=5"]
         self.pid = int(shell(guest, f"{shlex.join(command)} >{self.log} 2>&1 </dev/null & echo $!"))
 
@@ -186,7 +187,7 @@ class Workload:
         etcd.kill()
         with self.phase(RESTORE):
             shell(self.guest, shlex.join([f"{SHARE}/release/bin/etcdutl-j", "snapshot", "restore", snapshot,
-                                          *SUBJECT.identity(data)]))
+                                          *SUBJECT.on(data).identity()]))
         with self.phase(RESTORED_START):
             member = Process(self.guest, self.server, SUBJECT, data).ready()
             self.put(member, 2)
