@@ -8,45 +8,27 @@ import tempfile
 import time
 import urllib.request
 from collections.abc import Callable, Iterator
-from http.client import HTTPException
 from pathlib import Path
-from typing import NoReturn
 
 from guest import GuestError
 
 ROOT = Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(ROOT / "testing/lib"))
 import probes  # noqa: E402
+import report as shared  # noqa: E402
 
 # The limit of one command or wait. Three members take minutes to start in the guest.
 PATIENCE_SECONDS = probes.PATIENCE_SECONDS = 1200
 Failure, run = probes.Failure, probes.run
-ERRORS = (Failure, GuestError, OSError, HTTPException, subprocess.SubprocessError)
+ERRORS = (GuestError, *shared.ERRORS)
 
 
-class Report:
-    """Prints a line for each check, and counts them for .ci/run."""
-
-    def __init__(self) -> None:
-        self._passed = self._failed = self._skipped = 0
-
-    def ok(self, name: str) -> None:
-        self._passed += 1
-        print(f"ok {name}", flush=True)
-
-    def fail(self, name: str, reason: object) -> None:
-        self._failed += 1
-        print(f"FAILED {name}: {reason}", flush=True)
-
-    def skip(self, reason: str) -> None:
-        self._skipped += 1
-        print(f"skipped: {reason}", flush=True)
-
+class Report(shared.Report):
     def equal(self, name: str, expected: object, found: object) -> None:
         if expected == found:
             self.ok(name)
         else:
-            self.fail(name, f"expected {expected!r}, found {found!r}")
+            self.fail(f"{name}: expected {expected!r}, found {found!r}")
 
     def reaches(self, name: str, expected: object, probe: Callable[[], object]) -> None:
         """Later checks depend on this one, so a timeout ends the part."""
@@ -56,19 +38,15 @@ class Report:
     @contextlib.contextmanager
     def part(self, name: str, logs: Callable[[], str] = str) -> Iterator[None]:
         """An error ends this part only. `logs` is printed if anything in it failed."""
-        failed_before = self._failed
+        failed_before = self.failed
         try:
             yield
         except ERRORS as error:
-            self.fail(name, error)
+            self.fail(f"{name}: {error}")
             self.skip(f"the rest of {name}, after that failure")
-        if self._failed > failed_before:
+        if self.failed > failed_before:
             with contextlib.suppress(*ERRORS):
                 print(logs(), flush=True)
-
-    def finish(self) -> NoReturn:
-        print(f"{self._passed} passed, {self._failed} failed" + (f", {self._skipped} skipped" if self._skipped else ""))
-        sys.exit(1 if self._failed else 0)
 
 
 @contextlib.contextmanager
