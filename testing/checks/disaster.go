@@ -32,7 +32,7 @@ import (
 // mostMissing is how much of the acknowledged writes a restored cluster may lack.
 const mostMissing = 2 * time.Second
 
-// s3Environment has the keys of testing/bench/s3-server, and keeps the AWS SDK from asking anything else for keys.
+// s3Environment has the keys of testing/checks/s3-server, and keeps the AWS SDK from asking anything else for keys.
 var s3Environment = []string{"AWS_ACCESS_KEY_ID=etcd-j", "AWS_SECRET_ACCESS_KEY=etcd-j-secret", "AWS_EC2_METADATA_DISABLED=true"}
 
 // disaster loses a cluster under load again and again. Each round runs on the cluster that the round before it has
@@ -136,7 +136,7 @@ func (d *disaster) startStore() (stop func(), err error) {
 	if d.proxy, err = startStoreProxy(fmt.Sprint("127.0.0.1:", d.basePort+9), "127.0.0.1:"+port); err != nil {
 		return nil, err
 	}
-	server, err := launch.Start(exec.Command(filepath.Join(root, "testing/bench/s3-server"), filepath.Join(d.dir, "s3"), port),
+	server, err := launch.Start(exec.Command(filepath.Join(root, "testing/checks/s3-server"), filepath.Join(d.dir, "s3"), port),
 		filepath.Join(d.dir, "s3.log"))
 	if err != nil {
 		return nil, err

@@ -47,7 +47,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Guarantee: a member that stops leaves all its writes in the backup, and a member restored from
-/// it has the same keys, history, leases and users. `testing/bench/run disaster` tests S3 and
+/// it has the same keys, history, leases and users. `testing/checks/run disaster` tests S3 and
 /// kills.
 class ContinuousBackupTest {
   private static final ByteString KEY = ByteString.copyFromUtf8("k");
