@@ -16,15 +16,22 @@ import (
 // maxDelayedPackets is the capacity of a delay line. When it is full, the kernel drops packets as a router does.
 const maxDelayedPackets = 8192
 
-// drainTime is twice the longest delay.
-const drainTime = 200 * time.Millisecond
+const (
+	longestLatency = 100 * time.Millisecond
+	drainTime      = 2 * longestLatency
+)
+
+// latencyOf returns by how much a delay fault delays each packet.
+func latencyOf(f fault) time.Duration {
+	return oneOf(f.random(), 2*time.Millisecond, 15*time.Millisecond, 40*time.Millisecond, longestLatency)
+}
 
 // delayLines counts the delay lines, to give each a device and a routing table of its own.
 var delayLines atomic.Int32
 
 // delay slows the links between the members and their peers, in both directions.
 func (n *nemesis) delay(f fault, members []*member) (bool, error) {
-	latency := oneOf[time.Duration](f.random(), 2, 15, 40, 100) * time.Millisecond
+	latency := latencyOf(f)
 	n.logf("each packet is delayed by %v", latency)
 	return n.divert(f, members, func() time.Time { return time.Now().Add(latency) })
 }

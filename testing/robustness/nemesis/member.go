@@ -25,6 +25,7 @@ type member struct {
 	client       *clientv3.Client
 	// realEtcd is true if the member runs etcd, and proxied if its peers reach it through a proxy.
 	realEtcd, proxied bool
+	badLinks          badLinks
 
 	// A fault holds processFault while it stops, pauses or replaces the process, and one of the others
 	// while it is in effect. A fault takes one of these locks of each of its members, in the members' order.

@@ -76,6 +76,7 @@ func (n *nemesis) play(f fault, spared int) error {
 	time.Sleep(burstLead)
 	for _, m := range members {
 		defer n.impair(m, f.kind, what)()
+		n.allowStalledLeader(m, f)
 	}
 	hadEffect, err := f.kind.inject(n, f, members)
 	if err != nil {
