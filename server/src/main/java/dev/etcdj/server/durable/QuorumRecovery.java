@@ -63,8 +63,10 @@ final class QuorumRecovery {
     }
     LoneMember lone;
     long applied;
+    long appliedTerm;
     try (ReadView view = backend.read()) {
       applied = Meta.consistentIndex(view);
+      appliedTerm = Meta.term(view);
       lone =
           LoneMember.plan(
               log,
@@ -86,6 +88,13 @@ final class QuorumRecovery {
         && lone.changesMembers()
         && config.features().has(Feature.FORCE_NEW_CLUSTER_BUMP)) {
       mark.write(0);
+    }
+    // Without a new revision the log stays, and a member that joins would be sent this entry.
+    if (!mark.exists()
+        && applied > log.hardState().commit()
+        && log.entries().stream()
+            .anyMatch(entry -> entry.index() == applied && entry.term() != appliedTerm)) {
+      throw refusal("its WAL and its store have different terms at index " + applied);
     }
     WalRecovery forced = lone.write();
     return mark.exists() ? raiseRevision(forced, applied) : forced;

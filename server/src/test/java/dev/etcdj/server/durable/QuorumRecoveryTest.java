@@ -194,9 +194,7 @@ class QuorumRecoveryTest {
   @Test
   void theGateKeepsTheRevisionAsEtcdDoes() throws Exception {
     createLog(false);
-    MemberLog log =
-        open(
-            all -> forced(all.features(c -> c.set(Map.of(Feature.FORCE_NEW_CLUSTER_BUMP, false)))));
+    MemberLog log = open(QuorumRecoveryTest::forcedWithoutBump);
     assertEquals(6, log.memory().lastIndex());
     assertEquals(1, OfflineKeys.open(backend).revision());
   }
@@ -204,7 +202,7 @@ class QuorumRecoveryTest {
   @Test
   void aRemovedMemberIsRefusedAndKeepsItsData() throws Exception {
     createLog(true);
-    assertRefused("the cluster has removed this member", 5);
+    assertRefused(QuorumRecoveryTest::forced, "the cluster has removed this member", 5);
   }
 
   @Test
@@ -213,14 +211,30 @@ class QuorumRecoveryTest {
     WriteBatch batch = backend.begin();
     Meta.putApplied(batch, 9, 1);
     batch.publish();
-    assertRefused("its WAL ends at index 4", 4);
+    assertRefused(QuorumRecoveryTest::forced, "its WAL ends at index 4", 4);
   }
 
-  private void assertRefused(String cause, int entries) {
+  @Test
+  void anOverwrittenEntryThatCameBackIsNotCommitted() throws Exception {
+    createLog(false);
+    WalRecovery log = Wal.open(files, DIR.wal(), WAL, Long.MAX_VALUE);
+    Entry overwritten = new Entry(2, 5, EntryType.NORMAL, Bytes.EMPTY);
+    log.wal().append(null, List.of(overwritten), new HardState(2, 0, 4));
+    log.wal().sync();
+    log.wal().close();
+    WriteBatch batch = backend.begin();
+    Meta.putApplied(batch, 5, 3);
+    batch.publish();
+    assertRefused(QuorumRecoveryTest::forcedWithoutBump, "different terms at index 5", 5);
+  }
+
+  private static void forcedWithoutBump(ServerConfig.Builder all) {
+    forced(all.features(c -> c.set(Map.of(Feature.FORCE_NEW_CLUSTER_BUMP, false))));
+  }
+
+  private void assertRefused(Consumer<ServerConfig.Builder> settings, String cause, int entries) {
     String message =
-        String.valueOf(
-            assertThrows(StartException.class, () -> open(QuorumRecoveryTest::forced))
-                .getMessage());
+        String.valueOf(assertThrows(StartException.class, () -> open(settings)).getMessage());
     assertTrue(message.contains(cause) && message.contains("snapshot restore"), message);
     WalRecovery log = Wal.open(files, DIR.wal(), WAL, Long.MAX_VALUE);
     log.wal().close();
