@@ -54,6 +54,7 @@ public final class FaultyLink implements AutoCloseable {
   private volatile Predicate<Direction> refused = _ -> false;
   private volatile ToIntFunction<Direction> throttleMillis = _ -> 0;
   private volatile @Nullable Random breakSeeds;
+  private volatile boolean closesByReset;
 
   /// One direction of a connection, by which a fault chooses what it affects.
   ///
@@ -83,6 +84,12 @@ public final class FaultyLink implements AutoCloseable {
 
   public String url() {
     return "http://127.0.0.1:" + port();
+  }
+
+  /// Makes a client see RST in place of FIN when the target closes or a fault refuses it.
+  public FaultyLink closingByReset() {
+    closesByReset = true;
+    return this;
   }
 
   /// Adds latency, and leaves the bandwidth as it is.
@@ -250,7 +257,7 @@ public final class FaultyLink implements AutoCloseable {
       if (toTarget && !broken) {
         Thread.sleep(LINGER_MILLIS);
       }
-      close(to, false);
+      close(to, closesByReset && !toTarget);
     }
 
     private void deliver(Chunk chunk) throws InterruptedException {
@@ -265,7 +272,7 @@ public final class FaultyLink implements AutoCloseable {
         to.getOutputStream().write(chunk.bytes);
       } catch (IOException failed) {
         // The other direction ends when it has delivered what it holds.
-        close(to, false);
+        close(to, closesByReset && !toTarget);
       }
     }
   }

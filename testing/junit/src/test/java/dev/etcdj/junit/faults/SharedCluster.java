@@ -34,7 +34,8 @@ public final class SharedCluster implements AutoCloseable {
       peerPorts.add(FreePorts.next());
       // Heartbeats must not queue behind the virtual threads of all seeds.
       peerLinks.add(
-          new FaultyLink(peerPorts.getLast(), task -> Thread.ofPlatform().daemon().start(task)));
+          new FaultyLink(peerPorts.getLast(), task -> Thread.ofPlatform().daemon().start(task))
+              .closingByReset());
     }
     try (ExecutorService threads = Executors.newCachedThreadPool()) {
       for (Future<EtcdServer> member :

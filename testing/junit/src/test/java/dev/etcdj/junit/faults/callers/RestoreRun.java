@@ -55,7 +55,7 @@ public final class RestoreRun implements AutoCloseable {
     this.prefix = "seed/" + seed + "/";
     this.random = new Random(new Random(seed).nextLong());
     this.direct = direct;
-    this.link = new FaultyLink(port);
+    this.link = new FaultyLink(port).closingByReset();
     this.client = Client.open(link.url());
     for (int i = 0; i < SESSIONS; i++) {
       sessions.add(client.blocking().session(600));

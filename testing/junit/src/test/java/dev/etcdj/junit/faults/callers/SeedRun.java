@@ -85,8 +85,8 @@ public final class SeedRun implements Callable<Void> {
     this.counter = counter;
     this.direct = open(ClientConfig.to(cluster.healthyEndpoint()).withCallTimeout(null));
     for (int port : cluster.clientPorts()) {
-      links.add(new FaultyLink(port));
-      slowLinks.add(new FaultyLink(port));
+      links.add(new FaultyLink(port).closingByReset());
+      slowLinks.add(new FaultyLink(port).closingByReset());
     }
     this.shared = newClient();
     this.second = newClient();
