@@ -33,6 +33,7 @@
     <module>raft</module>
     <module>wal</module>
     <module>mvcc</module>
+    <module>core</module>
     <module>server</module>
     <module>client</module>
     <module>etcdctl-j</module>
@@ -175,6 +176,11 @@
       <dependency>
         <groupId>dev.etcdj</groupId>
         <artifactId>etcd-j-mvcc</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>dev.etcdj</groupId>
+        <artifactId>etcd-j-core</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>
@@ -436,7 +442,7 @@
           <version>3.8.1</version>
         </plugin>
         <plugin>
-          <!-- Shares the test fixtures of wal as sources. A test jar would be missing from builds that skip the tests. -->
+          <!-- Shares the test fixtures of wal and core as sources. A test jar would be missing from builds that skip the tests. -->
           <groupId>org.codehaus.mojo</groupId>
           <artifactId>build-helper-maven-plugin</artifactId>
           <version>3.6.1</version>

@@ -33,6 +33,10 @@
       <groupId>dev.etcdj</groupId>
       <artifactId>etcd-j-mvcc</artifactId>
     </dependency>
+    <dependency>
+      <groupId>dev.etcdj</groupId>
+      <artifactId>etcd-j-core</artifactId>
+    </dependency>
     <!-- proto names only the oldest version that it runs on. -->
     <dependency>
       <groupId>com.google.protobuf</groupId>
@@ -106,14 +110,6 @@
     <dependency>
       <groupId>com.nimbusds</groupId>
       <artifactId>nimbus-jose-jwt</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>at.favre.lib</groupId>
-      <artifactId>bcrypt</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>org.jctools</groupId>
-      <artifactId>jctools-core</artifactId>
     </dependency>
     <dependency>
       <groupId>io.micrometer</groupId>
@@ -238,6 +234,7 @@
         <configuration>
           <sources>
             <source>../wal/src/fixtures/java</source>
+            <source>../core/src/fixtures/java</source>
           </sources>
         </configuration>
       </plugin>

@@ -29,6 +29,11 @@
     </dependency>
     <dependency>
       <groupId>dev.etcdj</groupId>
+      <artifactId>etcd-j-core</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>dev.etcdj</groupId>
       <artifactId>etcd-j-server</artifactId>
       <scope>test</scope>
     </dependency>

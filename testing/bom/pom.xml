@@ -53,6 +53,11 @@
       </dependency>
       <dependency>
         <groupId>dev.etcdj</groupId>
+        <artifactId>etcd-j-core</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>dev.etcdj</groupId>
         <artifactId>etcd-j-proto</artifactId>
         <version>${project.version}</version>
       </dependency>

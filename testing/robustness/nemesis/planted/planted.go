@@ -36,7 +36,7 @@ var Faults = []Fault{
 		Description: "a member that knows no leader serves a linearizable read from its own store",
 		Check:       history.Linearizable,
 		Trigger:     "partition",
-		file:        "server/src/main/java/dev/etcdj/server/consensus/read/LinearizableReads.java",
+		file:        "core/src/main/java/dev/etcdj/core/consensus/read/LinearizableReads.java",
 		original:    "if (isOnlyVoter()) {",
 		replacement: "if (isOnlyVoter() || (raft.view().leader() == 0 && appliedTerm.getAsLong() != 0)) {",
 	},
@@ -87,7 +87,7 @@ const compile = `set -eu
 ROOT=$1
 . "$ROOT/bin/lib/jdk.sh"
 take_jdk25
-build server proto raft wal mvcc >&2
+build server proto raft wal mvcc core >&2
 "$JDK/bin/javac" -J-XX:TieredStopAtLevel=1 -J-XX:+UseSerialGC -proc:none -nowarn -implicit:none -encoding UTF-8 \
   -cp "$classpath" -d "$2" "$3" >&2
 printf %s "$2:$classpath"`

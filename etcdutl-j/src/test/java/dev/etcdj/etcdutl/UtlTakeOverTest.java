@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import dev.etcdj.core.membership.Member;
 import dev.etcdj.server.backup.archive.Backup;
 import dev.etcdj.server.backup.archive.BackupPoint;
 import dev.etcdj.server.backup.archive.BackupRevisions;
@@ -17,7 +18,6 @@ import dev.etcdj.server.backup.archive.RestoreTarget;
 import dev.etcdj.server.backup.archive.TakeOver;
 import dev.etcdj.server.backup.store.DirectoryStore;
 import dev.etcdj.server.durable.InitialCluster;
-import dev.etcdj.server.membership.Member;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.PrintStream;

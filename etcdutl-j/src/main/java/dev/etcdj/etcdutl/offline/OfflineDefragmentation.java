@@ -5,7 +5,7 @@ import dev.etcdj.mvcc.backend.LmdbBackend;
 import dev.etcdj.mvcc.bbolt.BboltReader;
 import dev.etcdj.server.durable.DataDir;
 import dev.etcdj.server.durable.StoreMap;
-import dev.etcdj.server.statemachine.space.Defragmentation;
+import dev.etcdj.server.durable.defrag.Defragmentation;
 import java.nio.file.Path;
 
 /// Gives the free pages of a member's store back to the file system, while the member does not run.

@@ -1,13 +1,14 @@
 package dev.etcdj.etcdutl.offline;
 
+import dev.etcdj.core.agent.AgentThreads;
+import dev.etcdj.core.agent.FunctionAgent;
+import dev.etcdj.core.agent.Wakeup;
+import dev.etcdj.core.membership.Member;
 import dev.etcdj.mvcc.backend.Backend;
 import dev.etcdj.mvcc.backend.BackendOptions;
 import dev.etcdj.mvcc.backend.LmdbBackend;
 import dev.etcdj.mvcc.backend.LmdbOptions;
 import dev.etcdj.mvcc.bbolt.BboltReader;
-import dev.etcdj.server.agent.AgentThreads;
-import dev.etcdj.server.agent.FunctionAgent;
-import dev.etcdj.server.agent.Wakeup;
 import dev.etcdj.server.durable.DataDir;
 import dev.etcdj.server.durable.InheritedLeases;
 import dev.etcdj.server.durable.RestoredDataDir;
@@ -16,7 +17,6 @@ import dev.etcdj.server.durable.snapshot.BackgroundSync;
 import dev.etcdj.server.durable.snapshot.DemandingCommit;
 import dev.etcdj.server.durable.snapshot.SnapshotFiles;
 import dev.etcdj.server.durable.snapshot.StoreReplacement;
-import dev.etcdj.server.membership.Member;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Collection;

@@ -1,5 +1,6 @@
 package dev.etcdj.etcdutl.offline;
 
+import dev.etcdj.core.statemachine.space.IndexMemory;
 import dev.etcdj.server.config.ClusterConfig;
 import dev.etcdj.server.config.ConfigException;
 import dev.etcdj.server.config.Feature;
@@ -14,7 +15,6 @@ import dev.etcdj.server.durable.convert.DirectoryReport;
 import dev.etcdj.server.member.StartCheck;
 import dev.etcdj.server.observability.logging.CapturedWarnings;
 import dev.etcdj.server.observability.logging.ProcessLog;
-import dev.etcdj.server.statemachine.space.IndexMemory;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.InstantSource;

@@ -5,8 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.etcdj.core.consensus.raftnode.RaftView;
 import dev.etcdj.raft.Role;
-import dev.etcdj.server.consensus.raftnode.RaftView;
 import dev.etcdj.server.observability.usage.RevisionSampler;
 import java.time.Duration;
 import java.time.Instant;

@@ -1,5 +1,7 @@
 package dev.etcdj.server.admission;
 
+import dev.etcdj.core.refusal.OverloadedException;
+import dev.etcdj.core.refusal.RefusalReason;
 import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.server.admission.memory.MemoryBudget;
 import dev.etcdj.server.admission.memory.MemoryPool;
@@ -217,7 +219,7 @@ public final class Admission {
     if (!(error instanceof OverloadedException refusal)) {
       return error;
     }
-    refusals.incrementAndGet(refusal.reason.ordinal());
+    refusals.incrementAndGet(refusal.reason().ordinal());
     return new EtcdException(refusal.code(), refusal.text());
   }
 

@@ -1,6 +1,7 @@
 package dev.etcdj.server.admission;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import dev.etcdj.core.refusal.RefusalReason;
 import dev.etcdj.server.admission.memory.MemoryPool;
 import dev.etcdj.server.admission.memory.MemoryPool.Use;
 import java.util.HashMap;

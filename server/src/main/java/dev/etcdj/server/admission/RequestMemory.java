@@ -1,6 +1,7 @@
 package dev.etcdj.server.admission;
 
 import com.google.protobuf.ByteString;
+import dev.etcdj.core.refusal.RefusalReason;
 import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.server.admission.memory.MemoryPool;
 import dev.etcdj.server.admission.memory.MemoryPool.Use;

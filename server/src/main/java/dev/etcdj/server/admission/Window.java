@@ -2,6 +2,7 @@ package dev.etcdj.server.admission;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import com.google.protobuf.ByteString;
+import dev.etcdj.core.refusal.RefusalReason;
 import dev.etcdj.proto.status.EtcdException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;

@@ -2,20 +2,19 @@ package dev.etcdj.server.autojoin;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import dev.etcdj.core.consensus.peer.PeerCalls;
+import dev.etcdj.core.consensus.propose.Connections;
+import dev.etcdj.core.consensus.propose.Proposer;
+import dev.etcdj.core.consensus.propose.Timers;
+import dev.etcdj.core.consensus.raftnode.RaftHandle;
+import dev.etcdj.core.consensus.raftnode.RaftView;
+import dev.etcdj.core.membership.Member;
+import dev.etcdj.core.membership.Membership;
 import dev.etcdj.server.autojoin.JoinMessages.ClusterView;
 import dev.etcdj.server.autojoin.JoinMessages.Position;
 import dev.etcdj.server.autojoin.JoinMessages.Request;
 import dev.etcdj.server.autojoin.JoinMessages.Status;
 import dev.etcdj.server.config.ServerConfig;
-import dev.etcdj.server.consensus.peer.PeerCalls;
-import dev.etcdj.server.consensus.peer.PeerServer;
-import dev.etcdj.server.consensus.propose.Connections;
-import dev.etcdj.server.consensus.propose.Proposer;
-import dev.etcdj.server.consensus.propose.Timers;
-import dev.etcdj.server.consensus.raftnode.RaftHandle;
-import dev.etcdj.server.consensus.raftnode.RaftView;
-import dev.etcdj.server.membership.Member;
-import dev.etcdj.server.membership.Membership;
 import java.util.List;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
@@ -99,7 +98,7 @@ public final class AutoJoin {
   }
 
   /// Passes the path and the handler of each request that empty members send.
-  public void addPeerRoutes(BiConsumer<String, PeerServer.Answering> routes) {
+  public void addPeerRoutes(BiConsumer<String, PeerCalls.Handler> routes) {
     routes.accept(JoinMessages.STATUS_PATH, (_, answer) -> parts.run(() -> serveStatus(answer)));
     routes.accept(JoinMessages.JOIN_PATH, this::serveJoin);
   }

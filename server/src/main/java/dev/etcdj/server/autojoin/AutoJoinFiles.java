@@ -2,6 +2,7 @@ package dev.etcdj.server.autojoin;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import dev.etcdj.core.membership.MemberIds;
 import dev.etcdj.server.autojoin.JoinMessages.Exclusion;
 import dev.etcdj.server.durable.DataDir;
 import dev.etcdj.server.durable.Fence;
@@ -11,7 +12,6 @@ import dev.etcdj.server.durable.RecoveryRevision;
 import dev.etcdj.server.durable.RefetchMark;
 import dev.etcdj.server.durable.RestoreScratch;
 import dev.etcdj.server.durable.StartException;
-import dev.etcdj.server.membership.MemberIds;
 import dev.etcdj.wal.Wal;
 import dev.etcdj.wal.io.FileStore;
 import dev.etcdj.wal.io.StoredFile;

@@ -1,13 +1,13 @@
 package dev.etcdj.server.autojoin;
 
+import dev.etcdj.core.consensus.peer.PeerCalls;
+import dev.etcdj.core.consensus.propose.Timers;
+import dev.etcdj.core.membership.MemberIds;
 import dev.etcdj.server.autojoin.JoinMessages.Exclusion;
 import dev.etcdj.server.autojoin.Joiner.Decision;
 import dev.etcdj.server.config.ServerConfig;
-import dev.etcdj.server.consensus.peer.PeerCalls;
-import dev.etcdj.server.consensus.propose.Timers;
 import dev.etcdj.server.durable.InitialCluster;
 import dev.etcdj.server.durable.StartException;
-import dev.etcdj.server.membership.MemberIds;
 import java.io.IOException;
 import java.util.List;
 import java.util.Objects;

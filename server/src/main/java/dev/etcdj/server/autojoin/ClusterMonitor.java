@@ -1,11 +1,11 @@
 package dev.etcdj.server.autojoin;
 
+import dev.etcdj.core.consensus.raftnode.RaftView;
+import dev.etcdj.core.membership.Member;
+import dev.etcdj.core.membership.Membership;
 import dev.etcdj.server.autojoin.AutoJoinFiles.Taken;
 import dev.etcdj.server.autojoin.JoinMessages.Status;
 import dev.etcdj.server.config.ServerConfig;
-import dev.etcdj.server.consensus.raftnode.RaftView;
-import dev.etcdj.server.membership.Member;
-import dev.etcdj.server.membership.Membership;
 import java.io.IOException;
 import java.util.List;
 import java.util.function.Supplier;

@@ -1,12 +1,13 @@
 package dev.etcdj.server.autojoin;
 
-import dev.etcdj.server.agent.AgentThreads;
-import dev.etcdj.server.agent.Wakeup;
+import dev.etcdj.core.agent.AgentThreads;
+import dev.etcdj.core.agent.Wakeup;
+import dev.etcdj.core.consensus.peer.PeerCalls;
+import dev.etcdj.core.consensus.propose.Timers;
 import dev.etcdj.server.config.ServerConfig;
 import dev.etcdj.server.consensus.peer.Dialer;
-import dev.etcdj.server.consensus.peer.PeerCalls;
+import dev.etcdj.server.consensus.peer.HttpPeerCalls;
 import dev.etcdj.server.consensus.peer.PeerClient;
-import dev.etcdj.server.consensus.propose.Timers;
 import dev.etcdj.server.durable.StartException;
 import dev.etcdj.server.transport.http.ConnectionCounts;
 import dev.etcdj.server.transport.http.ConnectionLimit;
@@ -69,7 +70,7 @@ public final class EmptyMember implements AutoCloseable {
   StartPlan await(JoinContext context) throws IOException, StartException {
     Wakeup wakeup = new Wakeup();
     Timers timers = new Timers(nanoClock, wakeup);
-    PeerCalls calls = PeerCalls.by(new PeerClient(network.dialer().apply(loops)));
+    PeerCalls calls = new HttpPeerCalls(new PeerClient(network.dialer().apply(loops)));
     AutoJoinStart start = new AutoJoinStart(config, context, calls, timers, random);
     CompletableFuture<StartPlan> plan = start.run();
     if (!plan.isDone()) {

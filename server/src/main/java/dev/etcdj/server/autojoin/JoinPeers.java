@@ -1,12 +1,12 @@
 package dev.etcdj.server.autojoin;
 
+import dev.etcdj.core.consensus.peer.PeerCalls;
+import dev.etcdj.core.consensus.propose.Timers;
+import dev.etcdj.core.membership.Member;
 import dev.etcdj.server.autojoin.JoinMessages.Sender;
 import dev.etcdj.server.autojoin.JoinMessages.Status;
 import dev.etcdj.server.config.ServerConfig;
 import dev.etcdj.server.config.Urls;
-import dev.etcdj.server.consensus.peer.PeerCalls;
-import dev.etcdj.server.consensus.propose.Timers;
-import dev.etcdj.server.membership.Member;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;

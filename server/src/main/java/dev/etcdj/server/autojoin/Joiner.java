@@ -2,17 +2,17 @@ package dev.etcdj.server.autojoin;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import dev.etcdj.core.consensus.peer.PeerCalls;
+import dev.etcdj.core.consensus.propose.Timers;
+import dev.etcdj.core.membership.MemberIds;
 import dev.etcdj.server.autojoin.JoinMessages.ClusterView;
 import dev.etcdj.server.autojoin.JoinMessages.Exclusion;
 import dev.etcdj.server.autojoin.JoinMessages.Request;
 import dev.etcdj.server.autojoin.JoinMessages.Status;
 import dev.etcdj.server.autojoin.JoinPeers.Round;
 import dev.etcdj.server.config.ServerConfig;
-import dev.etcdj.server.consensus.peer.PeerCalls;
-import dev.etcdj.server.consensus.propose.Timers;
 import dev.etcdj.server.durable.DataDir;
 import dev.etcdj.server.durable.Fence;
-import dev.etcdj.server.membership.MemberIds;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;

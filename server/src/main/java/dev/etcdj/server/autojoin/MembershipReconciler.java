@@ -2,17 +2,17 @@ package dev.etcdj.server.autojoin;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import dev.etcdj.core.consensus.peer.PeerCalls;
+import dev.etcdj.core.consensus.raftnode.RaftView;
+import dev.etcdj.core.membership.Member;
+import dev.etcdj.core.membership.MemberIds;
+import dev.etcdj.core.membership.MemberJson;
+import dev.etcdj.core.statemachine.state.ApplyResult;
 import dev.etcdj.raft.confchange.ConfChange;
 import dev.etcdj.raft.confchange.ConfChange.Kind;
 import dev.etcdj.raft.log.Bytes;
 import dev.etcdj.server.autojoin.JoinMessages.Request;
 import dev.etcdj.server.config.ServerConfig;
-import dev.etcdj.server.consensus.peer.PeerCalls;
-import dev.etcdj.server.consensus.raftnode.RaftView;
-import dev.etcdj.server.membership.Member;
-import dev.etcdj.server.membership.MemberIds;
-import dev.etcdj.server.membership.MemberJson;
-import dev.etcdj.server.statemachine.state.ApplyResult;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;

@@ -2,13 +2,13 @@ package dev.etcdj.server.autojoin;
 
 import static java.util.Objects.requireNonNull;
 
+import dev.etcdj.core.membership.MemberIds;
 import dev.etcdj.server.autojoin.Advice.Step;
 import dev.etcdj.server.autojoin.JoinMessages.ClusterView;
 import dev.etcdj.server.autojoin.JoinMessages.Position;
 import dev.etcdj.server.autojoin.JoinMessages.Status;
 import dev.etcdj.server.autojoin.JoinPeers.Round;
 import dev.etcdj.server.durable.RecoveryRevision;
-import dev.etcdj.server.membership.MemberIds;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;

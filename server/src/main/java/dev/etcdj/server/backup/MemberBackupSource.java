@@ -1,5 +1,7 @@
 package dev.etcdj.server.backup;
 
+import dev.etcdj.core.consensus.raftnode.RaftView;
+import dev.etcdj.core.statemachine.state.LeaseStore;
 import dev.etcdj.proto.etcdserverpb.AlarmType;
 import dev.etcdj.server.backup.ContinuousBackup.Host;
 import dev.etcdj.server.backup.archive.ClaimFiles;
@@ -7,8 +9,6 @@ import dev.etcdj.server.backup.archive.StateHash;
 import dev.etcdj.server.backup.archive.TimelineClaim;
 import dev.etcdj.server.backup.upload.BackupSource;
 import dev.etcdj.server.config.ServerConfig;
-import dev.etcdj.server.consensus.raftnode.RaftView;
-import dev.etcdj.server.statemachine.state.LeaseStore;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.time.InstantSource;

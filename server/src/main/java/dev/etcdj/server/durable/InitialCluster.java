@@ -1,5 +1,9 @@
 package dev.etcdj.server.durable;
 
+import dev.etcdj.core.membership.Member;
+import dev.etcdj.core.membership.MemberIds;
+import dev.etcdj.core.membership.MemberJson;
+import dev.etcdj.core.statemachine.wire.RaftpbConfChangeCodec;
 import dev.etcdj.raft.RawNode;
 import dev.etcdj.raft.log.Bytes;
 import dev.etcdj.raft.log.Entry;
@@ -7,13 +11,9 @@ import dev.etcdj.server.config.ClusterConfig;
 import dev.etcdj.server.config.RegistryConfig;
 import dev.etcdj.server.config.ServerConfig;
 import dev.etcdj.server.config.Urls;
-import dev.etcdj.server.membership.Member;
-import dev.etcdj.server.membership.MemberIds;
-import dev.etcdj.server.membership.MemberJson;
 import dev.etcdj.server.membership.discovery.RegistryDiscovery;
 import dev.etcdj.server.membership.discovery.SrvDiscovery;
 import dev.etcdj.server.membership.discovery.UrlComparison;
-import dev.etcdj.server.statemachine.wire.RaftpbConfChangeCodec;
 import java.io.IOException;
 import java.net.URI;
 import java.net.UnknownHostException;

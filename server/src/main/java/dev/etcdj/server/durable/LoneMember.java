@@ -1,14 +1,14 @@
 package dev.etcdj.server.durable;
 
+import dev.etcdj.core.membership.Member;
+import dev.etcdj.core.membership.MemberIds;
+import dev.etcdj.core.membership.MemberJson;
+import dev.etcdj.core.statemachine.wire.RaftpbConfChangeCodec;
 import dev.etcdj.raft.confchange.ConfChange;
 import dev.etcdj.raft.log.Bytes;
 import dev.etcdj.raft.log.Entry;
 import dev.etcdj.raft.log.EntryType;
 import dev.etcdj.raft.log.HardState;
-import dev.etcdj.server.membership.Member;
-import dev.etcdj.server.membership.MemberIds;
-import dev.etcdj.server.membership.MemberJson;
-import dev.etcdj.server.statemachine.wire.RaftpbConfChangeCodec;
 import dev.etcdj.wal.WalRecovery;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,5 +1,9 @@
 package dev.etcdj.server.durable;
 
+import dev.etcdj.core.membership.Member;
+import dev.etcdj.core.membership.MemberIds;
+import dev.etcdj.core.statemachine.state.ClusterMembership;
+import dev.etcdj.core.statemachine.wire.RaftpbConfChangeCodec;
 import dev.etcdj.mvcc.backend.Backend;
 import dev.etcdj.mvcc.backend.BackendOptions;
 import dev.etcdj.mvcc.backend.Bucket;
@@ -14,13 +18,9 @@ import dev.etcdj.raft.log.EntryType;
 import dev.etcdj.raft.log.HardState;
 import dev.etcdj.server.config.ClusterConfig;
 import dev.etcdj.server.config.ServerConfig;
+import dev.etcdj.server.durable.defrag.Defragmentation;
 import dev.etcdj.server.durable.snapshot.SnapshotFiles;
 import dev.etcdj.server.durable.snapshot.SnapshotInstall;
-import dev.etcdj.server.membership.Member;
-import dev.etcdj.server.membership.MemberIds;
-import dev.etcdj.server.statemachine.space.Defragmentation;
-import dev.etcdj.server.statemachine.state.ClusterMembership;
-import dev.etcdj.server.statemachine.wire.RaftpbConfChangeCodec;
 import dev.etcdj.wal.Wal;
 import dev.etcdj.wal.WalConfig;
 import dev.etcdj.wal.WalRecovery;

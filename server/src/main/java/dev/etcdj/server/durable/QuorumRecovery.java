@@ -1,5 +1,13 @@
 package dev.etcdj.server.durable;
 
+import dev.etcdj.core.membership.PeerDirectory;
+import dev.etcdj.core.statemachine.state.AlarmStore;
+import dev.etcdj.core.statemachine.state.ClusterMembership;
+import dev.etcdj.core.statemachine.state.Executor;
+import dev.etcdj.core.statemachine.state.LeaseStore;
+import dev.etcdj.core.statemachine.state.ReplicatedState;
+import dev.etcdj.core.statemachine.wire.EntryDecoder;
+import dev.etcdj.core.statemachine.wire.RaftpbConfChangeCodec;
 import dev.etcdj.mvcc.KvStore;
 import dev.etcdj.mvcc.StoreMetrics;
 import dev.etcdj.mvcc.backend.Backend;
@@ -14,14 +22,6 @@ import dev.etcdj.server.config.ServerConfig;
 import dev.etcdj.server.config.Urls;
 import dev.etcdj.server.durable.snapshot.DemandingCommit;
 import dev.etcdj.server.durable.snapshot.LeaseCheckpoints;
-import dev.etcdj.server.membership.PeerDirectory;
-import dev.etcdj.server.statemachine.state.AlarmStore;
-import dev.etcdj.server.statemachine.state.ClusterMembership;
-import dev.etcdj.server.statemachine.state.Executor;
-import dev.etcdj.server.statemachine.state.LeaseStore;
-import dev.etcdj.server.statemachine.state.ReplicatedState;
-import dev.etcdj.server.statemachine.wire.EntryDecoder;
-import dev.etcdj.server.statemachine.wire.RaftpbConfChangeCodec;
 import dev.etcdj.wal.WalRecovery;
 import dev.etcdj.wal.io.FileStore;
 import dev.etcdj.wal.record.WalSnapshot;

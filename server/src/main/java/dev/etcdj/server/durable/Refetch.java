@@ -1,5 +1,9 @@
 package dev.etcdj.server.durable;
 
+import dev.etcdj.core.membership.Member;
+import dev.etcdj.core.membership.MemberIds;
+import dev.etcdj.core.membership.MemberJson;
+import dev.etcdj.core.statemachine.state.ClusterMembership;
 import dev.etcdj.mvcc.backend.Bucket;
 import dev.etcdj.mvcc.backend.LmdbBackend;
 import dev.etcdj.proto.check.StorageException;
@@ -9,10 +13,6 @@ import dev.etcdj.server.config.ServerConfig;
 import dev.etcdj.server.config.Urls;
 import dev.etcdj.server.durable.snapshot.SnapshotFiles;
 import dev.etcdj.server.durable.snapshot.SnapshotStore;
-import dev.etcdj.server.membership.Member;
-import dev.etcdj.server.membership.MemberIds;
-import dev.etcdj.server.membership.MemberJson;
-import dev.etcdj.server.statemachine.state.ClusterMembership;
 import dev.etcdj.wal.Wal;
 import dev.etcdj.wal.WalConfig;
 import dev.etcdj.wal.io.FileStore;

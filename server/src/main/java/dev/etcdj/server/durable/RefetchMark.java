@@ -1,7 +1,7 @@
 package dev.etcdj.server.durable;
 
+import dev.etcdj.core.membership.MemberIds;
 import dev.etcdj.raft.log.HardState;
-import dev.etcdj.server.membership.MemberIds;
 import dev.etcdj.wal.io.RealFileStore;
 import java.io.IOException;
 import java.nio.channels.FileChannel;

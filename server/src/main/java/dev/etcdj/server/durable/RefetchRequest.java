@@ -1,13 +1,13 @@
 package dev.etcdj.server.durable;
 
+import dev.etcdj.core.membership.Member;
+import dev.etcdj.core.statemachine.state.ClusterMembership;
 import dev.etcdj.mvcc.backend.Backend;
 import dev.etcdj.mvcc.backend.BackendOptions;
 import dev.etcdj.mvcc.backend.LmdbBackend;
 import dev.etcdj.mvcc.backend.ReadView;
 import dev.etcdj.proto.check.StorageException;
 import dev.etcdj.raft.log.HardState;
-import dev.etcdj.server.membership.Member;
-import dev.etcdj.server.statemachine.state.ClusterMembership;
 import dev.etcdj.wal.Wal;
 import dev.etcdj.wal.WalConfig;
 import dev.etcdj.wal.WalRecovery;

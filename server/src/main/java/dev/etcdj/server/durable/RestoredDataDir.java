@@ -1,5 +1,8 @@
 package dev.etcdj.server.durable;
 
+import dev.etcdj.core.membership.Member;
+import dev.etcdj.core.membership.MemberIds;
+import dev.etcdj.core.statemachine.state.ClusterMembership;
 import dev.etcdj.mvcc.KvStore;
 import dev.etcdj.mvcc.backend.Backend;
 import dev.etcdj.mvcc.backend.Bucket;
@@ -11,9 +14,6 @@ import dev.etcdj.raft.log.ConfState;
 import dev.etcdj.raft.log.HardState;
 import dev.etcdj.server.config.StorageConfig;
 import dev.etcdj.server.durable.snapshot.LeaseCheckpoints;
-import dev.etcdj.server.membership.Member;
-import dev.etcdj.server.membership.MemberIds;
-import dev.etcdj.server.statemachine.state.ClusterMembership;
 import dev.etcdj.wal.Wal;
 import dev.etcdj.wal.WalConfig;
 import dev.etcdj.wal.io.FileStore;

@@ -1,7 +1,7 @@
 package dev.etcdj.server.durable;
 
+import dev.etcdj.core.membership.Member;
 import dev.etcdj.raft.log.Snapshot;
-import dev.etcdj.server.membership.Member;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.util.List;

@@ -1,8 +1,8 @@
 package dev.etcdj.server.durable;
 
+import dev.etcdj.core.membership.Member;
 import dev.etcdj.server.config.ClusterConfig;
 import dev.etcdj.server.config.ServerConfig;
-import dev.etcdj.server.membership.Member;
 import dev.etcdj.wal.io.FileStore;
 import java.io.IOException;
 import java.util.List;

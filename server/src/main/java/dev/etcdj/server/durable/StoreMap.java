@@ -1,8 +1,8 @@
 package dev.etcdj.server.durable;
 
+import dev.etcdj.core.statemachine.space.StoreSpace;
 import dev.etcdj.mvcc.backend.LmdbOptions;
 import dev.etcdj.proto.check.StorageException;
-import dev.etcdj.server.statemachine.space.StoreSpace;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

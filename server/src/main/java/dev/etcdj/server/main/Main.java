@@ -1,5 +1,6 @@
 package dev.etcdj.server.main;
 
+import dev.etcdj.core.membership.MemberReplacedException;
 import dev.etcdj.proto.check.StorageException;
 import dev.etcdj.proto.host.ProgramName;
 import dev.etcdj.server.cluster.corruption.MemberCorruptException;
@@ -17,7 +18,6 @@ import dev.etcdj.server.durable.convert.DirectoryImport;
 import dev.etcdj.server.member.MemberEnd;
 import dev.etcdj.server.member.RunningMember;
 import dev.etcdj.server.membership.MemberRemovedException;
-import dev.etcdj.server.membership.MemberReplacedException;
 import dev.etcdj.server.observability.debug.SecretArguments;
 import dev.etcdj.server.observability.logging.ExitLog;
 import dev.etcdj.server.observability.logging.JavaUtilLogging;

@@ -10,6 +10,9 @@ import static dev.etcdj.proto.etcdserverpb.InternalRaftRequest.AUTH_USER_GRANT_R
 import static dev.etcdj.proto.etcdserverpb.InternalRaftRequest.AUTH_USER_REVOKE_ROLE_FIELD_NUMBER;
 
 import com.google.protobuf.MessageLite;
+import dev.etcdj.core.login.Passwords;
+import dev.etcdj.core.statemachine.auth.AuthState;
+import dev.etcdj.core.statemachine.wire.AuthCommands;
 import dev.etcdj.proto.authpb.Permission;
 import dev.etcdj.proto.authpb.Role;
 import dev.etcdj.proto.authpb.User;
@@ -22,10 +25,7 @@ import dev.etcdj.proto.etcdserverpb.AuthUserAddRequest;
 import dev.etcdj.proto.etcdserverpb.AuthUserChangePasswordRequest;
 import dev.etcdj.proto.etcdserverpb.AuthUserGrantRoleRequest;
 import dev.etcdj.proto.etcdserverpb.AuthUserRevokeRoleRequest;
-import dev.etcdj.server.api.login.Passwords;
 import dev.etcdj.server.config.flags.AuthFile;
-import dev.etcdj.server.statemachine.auth.AuthState;
-import dev.etcdj.server.statemachine.wire.AuthCommands;
 import java.security.SecureRandom;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;

@@ -1,13 +1,13 @@
 package dev.etcdj.server.member;
 
 import com.google.protobuf.MessageLite;
+import dev.etcdj.core.node.StateMachine;
+import dev.etcdj.core.statemachine.auth.AuthState;
+import dev.etcdj.core.statemachine.state.ApplyResult;
 import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.server.config.ConfigException;
 import dev.etcdj.server.config.flags.AuthFile;
 import dev.etcdj.server.durable.StartException;
-import dev.etcdj.server.member.core.StateMachine;
-import dev.etcdj.server.statemachine.auth.AuthState;
-import dev.etcdj.server.statemachine.state.ApplyResult;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.concurrent.BlockingQueue;

@@ -1,16 +1,16 @@
 package dev.etcdj.server.member;
 
+import dev.etcdj.core.node.StateMachine;
 import dev.etcdj.server.autojoin.AutoJoin;
 import dev.etcdj.server.autojoin.AutoJoinHost;
 import dev.etcdj.server.autojoin.EmptyMember;
 import dev.etcdj.server.autojoin.StartPlan;
 import dev.etcdj.server.backup.ContinuousBackup;
 import dev.etcdj.server.config.ServerConfig;
-import dev.etcdj.server.consensus.peer.PeerCalls;
+import dev.etcdj.server.consensus.peer.HttpPeerCalls;
 import dev.etcdj.server.durable.MemberStorage;
 import dev.etcdj.server.durable.StartException;
 import dev.etcdj.server.member.RunningMember.StorageOpener;
-import dev.etcdj.server.member.core.StateMachine;
 import java.security.SecureRandom;
 import java.time.InstantSource;
 import java.util.concurrent.CompletableFuture;
@@ -71,7 +71,7 @@ final class AutoJoinWiring implements AutoJoin.Host {
             machine.proposer(),
             machine.applier()::appliedTerm,
             parts.core.health(),
-            PeerCalls.by(parts.transport.client()),
+            new HttpPeerCalls(parts.transport.client()),
             machine.timers(),
             nanoClock,
             machine.state()::revision);

@@ -1,12 +1,12 @@
 package dev.etcdj.server.member;
 
+import dev.etcdj.core.statemachine.apply.ApplyListener;
+import dev.etcdj.core.statemachine.state.LeaseListener;
 import dev.etcdj.mvcc.KvStore;
 import dev.etcdj.mvcc.StoreMetrics;
 import dev.etcdj.server.member.core.CoreListener;
 import dev.etcdj.server.observability.history.DeleteCounter;
 import dev.etcdj.server.observability.tracing.RequestTracing;
-import dev.etcdj.server.statemachine.apply.ApplyListener;
-import dev.etcdj.server.statemachine.state.LeaseListener;
 import dev.etcdj.wal.WalWriter;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;

@@ -1,14 +1,14 @@
 package dev.etcdj.server.member;
 
+import dev.etcdj.core.membership.Membership;
+import dev.etcdj.core.node.StateMachine;
 import dev.etcdj.mvcc.backend.Backend;
 import dev.etcdj.server.config.Feature;
 import dev.etcdj.server.config.ServerConfig;
 import dev.etcdj.server.durable.DataDir;
-import dev.etcdj.server.member.core.StateMachine;
-import dev.etcdj.server.membership.Membership;
+import dev.etcdj.server.durable.defrag.AutoDefragmentation;
+import dev.etcdj.server.durable.defrag.Defragmentation;
 import dev.etcdj.server.observability.metrics.Metrics;
-import dev.etcdj.server.statemachine.space.AutoDefragmentation;
-import dev.etcdj.server.statemachine.space.Defragmentation;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 

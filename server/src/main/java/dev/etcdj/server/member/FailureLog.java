@@ -1,5 +1,6 @@
 package dev.etcdj.server.member;
 
+import dev.etcdj.core.membership.MemberReplacedException;
 import dev.etcdj.proto.check.StorageException;
 import dev.etcdj.raft.check.LostEntries;
 import dev.etcdj.server.cluster.corruption.MemberCorruptException;
@@ -7,7 +8,6 @@ import dev.etcdj.server.cluster.corruption.ReplicaDiffersException;
 import dev.etcdj.server.durable.FileErrors;
 import dev.etcdj.server.durable.MemberLog;
 import dev.etcdj.server.membership.MemberRemovedException;
-import dev.etcdj.server.membership.MemberReplacedException;
 import dev.etcdj.server.observability.logging.ExitLog;
 import dev.etcdj.server.observability.logging.Markers;
 import org.slf4j.Logger;

@@ -1,14 +1,15 @@
 package dev.etcdj.server.member;
 
+import dev.etcdj.core.consensus.propose.Timers;
+import dev.etcdj.core.membership.Membership;
+import dev.etcdj.core.statemachine.state.ReplicatedState;
 import dev.etcdj.mvcc.backend.MemoryBackend;
 import dev.etcdj.proto.check.OwnedBy;
 import dev.etcdj.proto.etcdjpb.BackupResponse;
 import dev.etcdj.server.api.service.inspect.InspectOperations;
 import dev.etcdj.server.consensus.peer.HttpPeerTransport;
-import dev.etcdj.server.consensus.propose.Timers;
 import dev.etcdj.server.durable.DataDir;
 import dev.etcdj.server.member.core.MemberCore;
-import dev.etcdj.server.membership.Membership;
 import dev.etcdj.server.observability.history.DeleteCounter;
 import dev.etcdj.server.observability.history.HistoryFile;
 import dev.etcdj.server.observability.history.HistoryRecorder;
@@ -18,7 +19,6 @@ import dev.etcdj.server.observability.history.MemberReadings;
 import dev.etcdj.server.observability.history.MemberSampler;
 import dev.etcdj.server.observability.history.StateChanges;
 import dev.etcdj.server.observability.metrics.Metrics;
-import dev.etcdj.server.statemachine.state.ReplicatedState;
 import dev.etcdj.wal.io.FileStore;
 import dev.etcdj.wal.io.MemoryFileStore;
 import dev.etcdj.wal.io.RealFileStore;

@@ -1,13 +1,13 @@
 package dev.etcdj.server.member;
 
+import dev.etcdj.core.consensus.peer.PeerTransport;
+import dev.etcdj.core.membership.Member;
 import dev.etcdj.server.config.ServerConfig;
-import dev.etcdj.server.consensus.peer.PeerTransport;
 import dev.etcdj.server.durable.InitialCluster;
 import dev.etcdj.server.durable.MemberStorage;
 import dev.etcdj.server.durable.RunningCluster;
 import dev.etcdj.server.durable.StartException;
 import dev.etcdj.server.member.RunningMember.StorageOpener;
-import dev.etcdj.server.membership.Member;
 import java.util.List;
 
 /// Remembers the members that a joining member is told of. Its store names none until it has

@@ -1,9 +1,9 @@
 package dev.etcdj.server.member;
 
+import dev.etcdj.core.consensus.propose.Timers;
+import dev.etcdj.core.membership.MemberReplacedException;
 import dev.etcdj.server.cluster.corruption.MemberCorruptException;
-import dev.etcdj.server.consensus.propose.Timers;
 import dev.etcdj.server.membership.MemberRemovedException;
-import dev.etcdj.server.membership.MemberReplacedException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;

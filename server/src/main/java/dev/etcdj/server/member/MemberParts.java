@@ -1,13 +1,20 @@
 package dev.etcdj.server.member;
 
+import dev.etcdj.core.agent.AgentThreads;
+import dev.etcdj.core.consensus.raftnode.RaftLoop;
+import dev.etcdj.core.consensus.raftnode.RaftTraceLog;
+import dev.etcdj.core.login.Credentials;
+import dev.etcdj.core.membership.Membership;
+import dev.etcdj.core.node.Node;
+import dev.etcdj.core.node.StateMachine;
+import dev.etcdj.core.node.Wakeups;
 import dev.etcdj.mvcc.backend.BackendOptions;
 import dev.etcdj.proto.check.StorageException;
 import dev.etcdj.server.admission.Window;
 import dev.etcdj.server.admission.memory.MemoryBudget;
 import dev.etcdj.server.admission.memory.MemoryPool;
-import dev.etcdj.server.agent.AgentThreads;
 import dev.etcdj.server.api.grpc.GrpcServices;
-import dev.etcdj.server.api.login.Credentials;
+import dev.etcdj.server.api.login.Logins;
 import dev.etcdj.server.api.login.TokenOptions;
 import dev.etcdj.server.api.pipeline.BigReads;
 import dev.etcdj.server.api.pipeline.Pipeline;
@@ -28,14 +35,12 @@ import dev.etcdj.server.config.Feature;
 import dev.etcdj.server.config.ServerConfig;
 import dev.etcdj.server.config.Urls;
 import dev.etcdj.server.consensus.peer.Dialer;
+import dev.etcdj.server.consensus.peer.HttpPeerCalls;
 import dev.etcdj.server.consensus.peer.HttpPeerTransport;
-import dev.etcdj.server.consensus.peer.PeerCalls;
 import dev.etcdj.server.consensus.peer.PeerClient;
 import dev.etcdj.server.consensus.peer.PeerIdentity;
 import dev.etcdj.server.consensus.peer.PeerServer;
 import dev.etcdj.server.consensus.peer.PeerTimeouts;
-import dev.etcdj.server.consensus.raftnode.RaftLoop;
-import dev.etcdj.server.consensus.raftnode.RaftTraceLog;
 import dev.etcdj.server.durable.DataDir;
 import dev.etcdj.server.durable.MemberLog;
 import dev.etcdj.server.durable.MemberStorage;
@@ -46,9 +51,6 @@ import dev.etcdj.server.member.RunningMember.StorageOpener;
 import dev.etcdj.server.member.core.Limits;
 import dev.etcdj.server.member.core.MemberCore;
 import dev.etcdj.server.member.core.ServiceParts;
-import dev.etcdj.server.member.core.StateMachine;
-import dev.etcdj.server.member.core.Wakeups;
-import dev.etcdj.server.membership.Membership;
 import dev.etcdj.server.observability.history.DeleteCounter;
 import dev.etcdj.server.observability.history.MemberReadings;
 import dev.etcdj.server.observability.metrics.BackupMetrics;
@@ -388,14 +390,14 @@ final class MemberParts {
     return version == null ? "" : version.substring(0, version.lastIndexOf('.'));
   }
 
-  private static MemberCore.Seams coreSeams(HttpPeerTransport transport, LongSupplier nanoClock) {
+  private static Node.Dependencies coreSeams(HttpPeerTransport transport, LongSupplier nanoClock) {
     Random random = new Random(new SecureRandom().nextLong());
-    return new MemberCore.Seams(
+    return new Node.Dependencies(
         nanoClock,
         random::nextInt,
         new RaftTraceLog(),
         transport,
-        PeerCalls.by(transport.client()));
+        new HttpPeerCalls(transport.client()));
   }
 
   private static Credentials credentials(
@@ -404,12 +406,12 @@ final class MemberParts {
       StateMachine machine,
       SlowWork slowWork,
       LongSupplier nanoClock) {
-    return Credentials.of(
+    return Logins.credentials(
         tokens,
         config.auth().bcryptCost(),
         machine.state().auth(),
         machine.timers(),
-        new Credentials.Seams(
+        new Logins.Dependencies(
             nanoClock,
             InstantSource.system(),
             new SecureRandom()::nextBytes,

@@ -1,12 +1,12 @@
 package dev.etcdj.server.member;
 
+import dev.etcdj.core.membership.Member;
+import dev.etcdj.core.node.StateMachine;
 import dev.etcdj.raft.message.Message;
 import dev.etcdj.server.consensus.peer.PeerEvents;
 import dev.etcdj.server.durable.Fence;
 import dev.etcdj.server.durable.snapshot.SnapshotSource;
 import dev.etcdj.server.member.core.MemberCore;
-import dev.etcdj.server.member.core.StateMachine;
-import dev.etcdj.server.membership.Member;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.List;

@@ -1,5 +1,7 @@
 package dev.etcdj.server.member;
 
+import dev.etcdj.core.consensus.raftnode.RaftHandle;
+import dev.etcdj.core.node.StateMachine;
 import dev.etcdj.server.api.promotion.PromotionRoute;
 import dev.etcdj.server.api.service.Services;
 import dev.etcdj.server.cluster.corruption.PeerHashes;
@@ -7,9 +9,7 @@ import dev.etcdj.server.cluster.join.StoreAccess;
 import dev.etcdj.server.cluster.join.StoreRoute;
 import dev.etcdj.server.cluster.version.DowngradeRoute;
 import dev.etcdj.server.consensus.peer.PeerServer;
-import dev.etcdj.server.consensus.raftnode.RaftHandle;
 import dev.etcdj.server.durable.snapshot.SnapshotTaker;
-import dev.etcdj.server.member.core.StateMachine;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 

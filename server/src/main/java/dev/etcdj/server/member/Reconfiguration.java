@@ -1,5 +1,7 @@
 package dev.etcdj.server.member;
 
+import dev.etcdj.core.consensus.raftnode.RaftHandle;
+import dev.etcdj.core.node.StateMachine;
 import dev.etcdj.server.cluster.health.MemberHealth;
 import dev.etcdj.server.cluster.reconfig.MemberChanges;
 import dev.etcdj.server.cluster.reconfig.PromotionForwarder;
@@ -7,8 +9,6 @@ import dev.etcdj.server.cluster.reconfig.QuorumGuard;
 import dev.etcdj.server.cluster.reconfig.Succession;
 import dev.etcdj.server.config.ServerConfig;
 import dev.etcdj.server.consensus.peer.HttpPeerTransport;
-import dev.etcdj.server.consensus.raftnode.RaftHandle;
-import dev.etcdj.server.member.core.StateMachine;
 import java.time.InstantSource;
 import java.util.function.LongSupplier;
 

@@ -1,5 +1,9 @@
 package dev.etcdj.server.member;
 
+import dev.etcdj.core.node.StateMachine;
+import dev.etcdj.core.statemachine.apply.AppliedEntry;
+import dev.etcdj.core.statemachine.auth.AuthState;
+import dev.etcdj.core.statemachine.state.AuthStore;
 import dev.etcdj.mvcc.watch.WatchHub;
 import dev.etcdj.proto.etcdserverpb.AlarmRequest;
 import dev.etcdj.proto.etcdserverpb.AuthStatusRequest;
@@ -11,16 +15,12 @@ import dev.etcdj.server.api.service.Services;
 import dev.etcdj.server.api.service.inspect.InspectOperations;
 import dev.etcdj.server.config.LogConfig;
 import dev.etcdj.server.config.ServerConfig;
-import dev.etcdj.server.member.core.StateMachine;
 import dev.etcdj.server.observability.audit.AuditLog;
 import dev.etcdj.server.observability.metrics.ServerMetrics;
 import dev.etcdj.server.observability.slowlog.SlowLog;
 import dev.etcdj.server.observability.traffic.LeaseHolders;
 import dev.etcdj.server.observability.traffic.Traffic;
 import dev.etcdj.server.observability.traffic.WatchStreams;
-import dev.etcdj.server.statemachine.apply.AppliedEntry;
-import dev.etcdj.server.statemachine.auth.AuthState;
-import dev.etcdj.server.statemachine.state.AuthStore;
 import java.time.InstantSource;
 import java.util.OptionalLong;
 import java.util.function.LongSupplier;

@@ -1,5 +1,9 @@
 package dev.etcdj.server.member;
 
+import dev.etcdj.core.agent.DrivenAgent;
+import dev.etcdj.core.consensus.raftnode.RaftLoop;
+import dev.etcdj.core.membership.MemberIds;
+import dev.etcdj.core.node.StateMachine;
 import dev.etcdj.mvcc.backend.BackendOptions;
 import dev.etcdj.server.admission.memory.MemoryBudget;
 import dev.etcdj.server.admission.memory.ProcessMemory;
@@ -10,16 +14,12 @@ import dev.etcdj.server.cluster.compactor.AutoCompactor;
 import dev.etcdj.server.cluster.version.Version;
 import dev.etcdj.server.config.ServerConfig;
 import dev.etcdj.server.config.Urls;
-import dev.etcdj.server.consensus.raftnode.RaftLoop;
 import dev.etcdj.server.durable.DataDir;
 import dev.etcdj.server.durable.MemberStorage;
 import dev.etcdj.server.durable.RefetchMark;
 import dev.etcdj.server.durable.StartException;
 import dev.etcdj.server.durable.convert.DirectoryExport;
 import dev.etcdj.server.durable.convert.DirectoryImport;
-import dev.etcdj.server.member.core.MemberCore;
-import dev.etcdj.server.member.core.StateMachine;
-import dev.etcdj.server.membership.MemberIds;
 import dev.etcdj.server.observability.metrics.Metrics;
 import dev.etcdj.server.transport.http.ListenPoint;
 import dev.etcdj.wal.io.RealFileStore;
@@ -216,7 +216,7 @@ public final class RunningMember implements AutoCloseable {
         .addKeyValue("listen-client-urls", Urls.texts(config.clients().urls()))
         .log("starting an etcd server");
     joined.connect(parts.transport);
-    for (MemberCore.Driven driven : parts.core.agents()) {
+    for (DrivenAgent driven : parts.core.agents()) {
       parts.threads.drive(driven.agent(), driven.wakeup());
     }
     parts.history.start(machine.timers());

@@ -1,10 +1,10 @@
 package dev.etcdj.server.member;
 
+import dev.etcdj.core.consensus.raftnode.RaftLoop;
+import dev.etcdj.core.consensus.raftnode.TransferReason;
+import dev.etcdj.core.membership.MemberIds;
+import dev.etcdj.core.membership.Membership;
 import dev.etcdj.server.config.TimingConfig;
-import dev.etcdj.server.consensus.raftnode.RaftLoop;
-import dev.etcdj.server.consensus.raftnode.TransferReason;
-import dev.etcdj.server.membership.MemberIds;
-import dev.etcdj.server.membership.Membership;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;

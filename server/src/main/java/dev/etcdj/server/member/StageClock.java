@@ -1,14 +1,14 @@
 package dev.etcdj.server.member;
 
+import dev.etcdj.core.statemachine.apply.AppliedEntry;
+import dev.etcdj.core.statemachine.apply.ApplyListener;
+import dev.etcdj.core.statemachine.apply.EntryTimes;
+import dev.etcdj.core.statemachine.apply.LocalProposals;
+import dev.etcdj.core.statemachine.wire.RequestNames;
 import dev.etcdj.server.api.pipeline.UnaryLifecycle;
 import dev.etcdj.server.observability.metrics.Histogram;
 import dev.etcdj.server.observability.metrics.ServerMetrics;
 import dev.etcdj.server.observability.slowlog.SlowLines;
-import dev.etcdj.server.statemachine.apply.AppliedEntry;
-import dev.etcdj.server.statemachine.apply.ApplyListener;
-import dev.etcdj.server.statemachine.apply.EntryTimes;
-import dev.etcdj.server.statemachine.apply.LocalProposals;
-import dev.etcdj.server.statemachine.wire.RequestNames;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;

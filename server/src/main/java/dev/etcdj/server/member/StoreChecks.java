@@ -1,5 +1,9 @@
 package dev.etcdj.server.member;
 
+import dev.etcdj.core.consensus.peer.MemberCalls;
+import dev.etcdj.core.consensus.propose.Connections;
+import dev.etcdj.core.consensus.raftnode.RaftHandle;
+import dev.etcdj.core.node.StateMachine;
 import dev.etcdj.raft.check.LostEntries;
 import dev.etcdj.server.cluster.corruption.AutoRefetch;
 import dev.etcdj.server.cluster.corruption.CorruptAlarm;
@@ -8,14 +12,10 @@ import dev.etcdj.server.cluster.corruption.InitialCheck;
 import dev.etcdj.server.cluster.corruption.PeerHashes;
 import dev.etcdj.server.cluster.corruption.ReplicaAlarm;
 import dev.etcdj.server.config.ServerConfig;
-import dev.etcdj.server.consensus.peer.MemberCalls;
-import dev.etcdj.server.consensus.peer.PeerCalls;
+import dev.etcdj.server.consensus.peer.HttpPeerCalls;
 import dev.etcdj.server.consensus.peer.PeerClient;
-import dev.etcdj.server.consensus.propose.Connections;
-import dev.etcdj.server.consensus.raftnode.RaftHandle;
 import dev.etcdj.server.durable.MemberLog;
 import dev.etcdj.server.durable.StartException;
-import dev.etcdj.server.member.core.StateMachine;
 import java.util.Optional;
 import java.util.function.Consumer;
 
@@ -40,7 +40,7 @@ final class StoreChecks {
     new CorruptionMonitor(
             raft,
             new ReplicaAlarm(
-                new MemberCalls(machine.membership(), PeerCalls.by(client)),
+                new MemberCalls(machine.membership(), new HttpPeerCalls(client)),
                 new CorruptAlarm(machine.proposer())),
             machine.reads(),
             machine.state()::kv,

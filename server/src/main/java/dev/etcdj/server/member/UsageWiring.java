@@ -1,5 +1,6 @@
 package dev.etcdj.server.member;
 
+import dev.etcdj.core.statemachine.state.ReplicatedState;
 import dev.etcdj.mvcc.StoreUsage;
 import dev.etcdj.server.admission.quota.PrefixQuotas;
 import dev.etcdj.server.api.pipeline.QuotaCheck;
@@ -7,7 +8,6 @@ import dev.etcdj.server.api.service.inspect.InspectOperations;
 import dev.etcdj.server.config.ServerConfig;
 import dev.etcdj.server.observability.metrics.Metrics;
 import dev.etcdj.server.observability.usage.UsageReports;
-import dev.etcdj.server.statemachine.state.ReplicatedState;
 import java.nio.file.Path;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;

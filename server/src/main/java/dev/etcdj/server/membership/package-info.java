@@ -1,10 +1,7 @@
-/// Describes the members of a cluster: their IDs, URLs and JSON form.
+/// Finds the members of a new cluster, and reports that this member was removed.
 ///
-/// Read in this order: [Member], [Membership] (a read-only view of the current members),
-/// [MemberIds], [MemberJson], [V2Store]. The package `discovery` finds the members of a new
-/// cluster. The log changes the members through `ClusterMembership`, in the room `statemachine`.
-///
-/// The room starts no threads of the member, and any thread may use its values.
+/// `discovery` does the first, and [MemberRemovedException], which is stable API, the second. The
+/// members themselves are described in `core`.
 @NullMarked
 package dev.etcdj.server.membership;
 

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.etcdj.core.refusal.OverloadedException;
 import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.server.admission.memory.MemoryPool;
 import dev.etcdj.server.admission.memory.MemoryPool.Use;
@@ -33,11 +34,11 @@ class AdmissionTest {
       attempt.run();
       return "admitted";
     } catch (OverloadedException refusal) {
-      long counted = admission.refusedTotal(refusal.reason);
+      long counted = admission.refusedTotal(refusal.reason());
       EtcdException sent = admission.record(admission.record(refusal));
       assertEquals("etcdserver: too many requests", sent.text());
-      assertEquals(counted + 1, admission.refusedTotal(refusal.reason));
-      return refusal.reason.label();
+      assertEquals(counted + 1, admission.refusedTotal(refusal.reason()));
+      return refusal.reason().label();
     }
   }
 

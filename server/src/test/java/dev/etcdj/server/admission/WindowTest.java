@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
+import dev.etcdj.core.refusal.OverloadedException;
 import dev.etcdj.proto.status.EtcdException;
 import java.util.ArrayList;
 import java.util.List;
@@ -43,7 +44,7 @@ final class WindowTest {
 
     @Override
     public void failed(EtcdException why) {
-      String reason = ((OverloadedException) why).reason.label();
+      String reason = ((OverloadedException) why).reason().label();
       outcomes.add("%s %s, %s".formatted(key.toStringUtf8(), reason, why.text()));
     }
   }

@@ -6,8 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.etcdj.core.consensus.propose.Timers;
 import dev.etcdj.server.config.ServerConfig;
-import dev.etcdj.server.consensus.propose.Timers;
 import dev.etcdj.server.durable.DataDir;
 import dev.etcdj.server.durable.Fence;
 import dev.etcdj.server.durable.StartException;

@@ -3,13 +3,13 @@ package dev.etcdj.server.autojoin;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 
+import dev.etcdj.core.consensus.propose.Timers;
 import dev.etcdj.server.autojoin.JoinMessages.ClusterView;
 import dev.etcdj.server.autojoin.JoinMessages.Exclusion;
 import dev.etcdj.server.autojoin.JoinMessages.Position;
 import dev.etcdj.server.autojoin.JoinMessages.Sender;
 import dev.etcdj.server.autojoin.JoinMessages.Status;
 import dev.etcdj.server.config.ServerConfig;
-import dev.etcdj.server.consensus.propose.Timers;
 import java.net.URI;
 import java.util.ArrayList;
 import java.util.List;

@@ -4,12 +4,12 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.etcdj.core.consensus.propose.Timers;
 import dev.etcdj.server.autojoin.Advice.Step;
 import dev.etcdj.server.autojoin.JoinMessages.ClusterView;
 import dev.etcdj.server.autojoin.JoinMessages.Position;
 import dev.etcdj.server.autojoin.JoinMessages.Status;
 import dev.etcdj.server.config.ServerConfig;
-import dev.etcdj.server.consensus.propose.Timers;
 import java.net.URI;
 import java.util.ArrayList;
 import java.util.HashMap;

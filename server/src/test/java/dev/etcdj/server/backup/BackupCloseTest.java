@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.etcdj.core.consensus.raftnode.RaftView;
 import dev.etcdj.raft.Role;
 import dev.etcdj.raft.log.Bytes;
 import dev.etcdj.raft.log.Entry;
@@ -14,7 +15,6 @@ import dev.etcdj.server.backup.archive.TimelineClaim;
 import dev.etcdj.server.backup.store.DirectoryStore;
 import dev.etcdj.server.backup.upload.BackupSource;
 import dev.etcdj.server.config.ServerConfig;
-import dev.etcdj.server.consensus.raftnode.RaftView;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.nio.file.Path;

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
+import dev.etcdj.core.statemachine.state.LeaseStore;
 import dev.etcdj.mvcc.KvStore;
 import dev.etcdj.mvcc.backend.BackendOptions;
 import dev.etcdj.mvcc.backend.Bucket;
@@ -15,7 +16,6 @@ import dev.etcdj.mvcc.backend.WriteBatch;
 import dev.etcdj.mvcc.schema.RevisionKey;
 import dev.etcdj.mvcc.schema.WireKeyValue;
 import dev.etcdj.server.durable.snapshot.DemandingCommit;
-import dev.etcdj.server.statemachine.state.LeaseStore;
 import java.util.Objects;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.atomic.AtomicInteger;

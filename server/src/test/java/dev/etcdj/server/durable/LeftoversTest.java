@@ -10,7 +10,7 @@ import dev.etcdj.mvcc.backend.LmdbOptions;
 import dev.etcdj.mvcc.backend.WriteBatch;
 import dev.etcdj.proto.check.StorageException;
 import dev.etcdj.server.config.ServerConfig;
-import dev.etcdj.server.statemachine.space.Defragmentation;
+import dev.etcdj.server.durable.defrag.Defragmentation;
 import dev.etcdj.testkit.SmallDisk;
 import java.net.URI;
 import java.nio.file.Files;

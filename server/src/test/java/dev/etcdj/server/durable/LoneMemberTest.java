@@ -2,13 +2,13 @@ package dev.etcdj.server.durable;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import dev.etcdj.core.membership.Member;
+import dev.etcdj.core.statemachine.wire.RaftpbConfChangeCodec;
 import dev.etcdj.raft.confchange.ConfChange;
 import dev.etcdj.raft.log.Bytes;
 import dev.etcdj.raft.log.Entry;
 import dev.etcdj.raft.log.EntryType;
 import dev.etcdj.raft.log.HardState;
-import dev.etcdj.server.membership.Member;
-import dev.etcdj.server.statemachine.wire.RaftpbConfChangeCodec;
 import dev.etcdj.wal.Wal;
 import dev.etcdj.wal.WalConfig;
 import dev.etcdj.wal.WalRecovery;

@@ -4,6 +4,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.etcdj.core.membership.Member;
+import dev.etcdj.core.statemachine.state.ClusterMembership;
 import dev.etcdj.mvcc.backend.BackendOptions;
 import dev.etcdj.mvcc.backend.MemoryBackend;
 import dev.etcdj.mvcc.backend.ReadView;
@@ -15,8 +17,6 @@ import dev.etcdj.raft.log.HardState;
 import dev.etcdj.raft.log.Snapshot;
 import dev.etcdj.server.config.ServerConfig;
 import dev.etcdj.server.durable.snapshot.StoreSnapshot;
-import dev.etcdj.server.membership.Member;
-import dev.etcdj.server.statemachine.state.ClusterMembership;
 import dev.etcdj.wal.Wal;
 import dev.etcdj.wal.WalConfig;
 import dev.etcdj.wal.WalRecovery;

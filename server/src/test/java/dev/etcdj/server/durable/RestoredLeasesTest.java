@@ -2,12 +2,12 @@ package dev.etcdj.server.durable;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import dev.etcdj.core.statemachine.state.LeaseStore;
 import dev.etcdj.mvcc.backend.Backend;
 import dev.etcdj.mvcc.backend.BackendOptions;
 import dev.etcdj.mvcc.backend.MemoryBackend;
 import dev.etcdj.mvcc.backend.ReadView;
 import dev.etcdj.mvcc.backend.WriteBatch;
-import dev.etcdj.server.statemachine.state.LeaseStore;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 

@@ -6,6 +6,10 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
+import dev.etcdj.core.statemachine.state.AlarmStore;
+import dev.etcdj.core.statemachine.state.ClusterMembership;
+import dev.etcdj.core.statemachine.state.LeaseStore;
+import dev.etcdj.core.statemachine.state.ReplicatedState;
 import dev.etcdj.mvcc.KvStore;
 import dev.etcdj.mvcc.backend.Backend;
 import dev.etcdj.mvcc.backend.BackendOptions;
@@ -34,10 +38,6 @@ import dev.etcdj.server.durable.StartException;
 import dev.etcdj.server.durable.snapshot.SnapshotFiles;
 import dev.etcdj.server.durable.snapshot.StoreSnapshot;
 import dev.etcdj.server.embed.EtcdServer;
-import dev.etcdj.server.statemachine.state.AlarmStore;
-import dev.etcdj.server.statemachine.state.ClusterMembership;
-import dev.etcdj.server.statemachine.state.LeaseStore;
-import dev.etcdj.server.statemachine.state.ReplicatedState;
 import dev.etcdj.testkit.FreePorts;
 import dev.etcdj.wal.Wal;
 import dev.etcdj.wal.WalConfig;
@@ -292,7 +292,7 @@ class DamagedFilesTest {
     }
   }
 
-  private record NoDirectory() implements dev.etcdj.server.membership.PeerDirectory {
+  private record NoDirectory() implements dev.etcdj.core.membership.PeerDirectory {
     @Override
     public void memberAt(long id, List<String> peerUrls) {}
 

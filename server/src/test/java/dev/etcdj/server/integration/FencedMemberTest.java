@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.etcdj.core.membership.MemberReplacedException;
 import dev.etcdj.server.backup.archive.Backup;
 import dev.etcdj.server.backup.archive.BackupRestore;
 import dev.etcdj.server.backup.archive.RestoreTarget;
@@ -17,7 +18,6 @@ import dev.etcdj.server.durable.RecoveryRevision;
 import dev.etcdj.server.durable.StartException;
 import dev.etcdj.server.embed.EtcdServer;
 import dev.etcdj.server.membership.MemberRemovedException;
-import dev.etcdj.server.membership.MemberReplacedException;
 import dev.etcdj.wal.io.RealFileStore;
 import io.grpc.ManagedChannel;
 import java.nio.file.Files;

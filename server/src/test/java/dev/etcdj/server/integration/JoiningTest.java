@@ -42,7 +42,7 @@ class JoiningTest {
   @Test
   void moreLearnersThanItAllowsKeepAMemberFromStarting() throws Exception {
     var learner =
-        new dev.etcdj.server.membership.Member(7, "", List.of("http://l:1"), List.of(), true);
+        new dev.etcdj.core.membership.Member(7, "", List.of("http://l:1"), List.of(), true);
     MemberStorage.requireFewLearners(List.of(learner), ServerConfig.builder().build());
     assertThrows(
         StartException.class,

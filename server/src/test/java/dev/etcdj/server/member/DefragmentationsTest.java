@@ -2,8 +2,8 @@ package dev.etcdj.server.member;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import dev.etcdj.server.membership.FixedMembership;
-import dev.etcdj.server.membership.Member;
+import dev.etcdj.core.membership.FixedMembership;
+import dev.etcdj.core.membership.Member;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Stream;

@@ -3,8 +3,8 @@ package dev.etcdj.robustness;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 
-import dev.etcdj.server.agent.Agent;
-import dev.etcdj.server.agent.AgentRunner;
+import dev.etcdj.core.agent.Agent;
+import dev.etcdj.core.agent.AgentRunner;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;

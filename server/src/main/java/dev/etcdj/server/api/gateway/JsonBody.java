@@ -1,9 +1,9 @@
 package dev.etcdj.server.api.gateway;
 
 import com.google.protobuf.ByteString;
+import dev.etcdj.core.refusal.RefusalReason;
 import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.proto.status.RpcError;
-import dev.etcdj.server.admission.RefusalReason;
 import dev.etcdj.server.transport.call.RequestBudget;
 import io.netty.buffer.ByteBuf;
 import java.nio.charset.StandardCharsets;

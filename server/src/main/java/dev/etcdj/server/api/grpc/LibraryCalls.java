@@ -1,11 +1,11 @@
 package dev.etcdj.server.api.grpc;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import dev.etcdj.core.refusal.RefusalReason;
 import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.proto.status.RpcError;
 import dev.etcdj.server.admission.Account;
 import dev.etcdj.server.admission.Admission;
-import dev.etcdj.server.admission.RefusalReason;
 import dev.etcdj.server.admission.RequestClass;
 import dev.etcdj.server.admission.memory.MemoryBudget;
 import dev.etcdj.server.transport.call.LoopScheduler;

@@ -1,16 +1,7 @@
-/// Authenticates callers by password, and issues and verifies their tokens.
+/// Reads `--auth-token`, and adds JSON Web Tokens to the simple tokens of `core`.
 ///
-/// Read in this order: [TokenProvider], its implementations [SimpleTokens] and `JwtTokens`,
-/// [Passwords], then [Credentials] (the configured combination). Permissions are checked in
-/// `statemachine.auth`.
-///
-/// | thread | does | may block on |
-/// |---|---|---|
-/// | any | finds the user of a token, and requests a password check | nothing |
-/// | apply-loop | creates and invalidates simple tokens | nothing |
-/// | passwords | runs bcrypt and signs tokens | the CPU |
-///
-/// There are limits on tokens, cached checks, queued checks, and the checks for one user.
+/// Read in this order: [TokenOptions], [Logins], then `JwtTokens`, which signs on the threads that
+/// hash passwords.
 @NullMarked
 package dev.etcdj.server.api.login;
 

@@ -1,12 +1,12 @@
 package dev.etcdj.server.api.pipeline;
 
 import com.google.protobuf.MessageLite;
+import dev.etcdj.core.consensus.read.ReadCallback;
+import dev.etcdj.core.statemachine.auth.AuthInfo;
+import dev.etcdj.core.statemachine.auth.AuthState;
+import dev.etcdj.core.statemachine.state.ReplicatedState;
 import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.proto.status.RpcError;
-import dev.etcdj.server.consensus.read.ReadCallback;
-import dev.etcdj.server.statemachine.auth.AuthInfo;
-import dev.etcdj.server.statemachine.auth.AuthState;
-import dev.etcdj.server.statemachine.state.ReplicatedState;
 import org.jspecify.annotations.Nullable;
 
 /// The two stages that look at the caller: who he is, and whether he may. Decides nothing itself:

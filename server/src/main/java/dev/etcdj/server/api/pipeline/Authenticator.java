@@ -1,7 +1,7 @@
 package dev.etcdj.server.api.pipeline;
 
-import dev.etcdj.server.consensus.read.ReadCallback;
-import dev.etcdj.server.statemachine.auth.AuthInfo;
+import dev.etcdj.core.consensus.read.ReadCallback;
+import dev.etcdj.core.statemachine.auth.AuthInfo;
 import org.jspecify.annotations.Nullable;
 
 /// Finds out who a caller is. Asked for every call while authentication is on, on its loop.

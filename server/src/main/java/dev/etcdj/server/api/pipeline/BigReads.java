@@ -1,6 +1,8 @@
 package dev.etcdj.server.api.pipeline;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import dev.etcdj.core.refusal.RefusalReason;
+import dev.etcdj.core.statemachine.wire.PagedReplies;
 import dev.etcdj.mvcc.CompactionHold;
 import dev.etcdj.mvcc.ReadTooLargeException;
 import dev.etcdj.mvcc.backend.Backend;
@@ -10,10 +12,8 @@ import dev.etcdj.proto.wire.WireMessage;
 import dev.etcdj.server.admission.FairQueue;
 import dev.etcdj.server.admission.Flow;
 import dev.etcdj.server.admission.MemoryQueue;
-import dev.etcdj.server.admission.RefusalReason;
 import dev.etcdj.server.admission.Waiter;
 import dev.etcdj.server.durable.snapshot.ListSpool;
-import dev.etcdj.server.statemachine.wire.PagedReplies;
 import java.nio.file.Path;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;

@@ -1,7 +1,7 @@
 package dev.etcdj.server.api.pipeline;
 
-import dev.etcdj.server.consensus.propose.Timers;
-import dev.etcdj.server.consensus.raftnode.RaftHandle;
+import dev.etcdj.core.consensus.propose.Timers;
+import dev.etcdj.core.consensus.raftnode.RaftHandle;
 
 /// Ends the streams that want a leader when three checks in a row, one per election timeout, have
 /// found none (WATCH-101).

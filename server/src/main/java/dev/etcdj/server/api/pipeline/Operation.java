@@ -1,8 +1,8 @@
 package dev.etcdj.server.api.pipeline;
 
 import com.google.protobuf.MessageLite;
+import dev.etcdj.core.statemachine.auth.Permission;
 import dev.etcdj.server.admission.RequestClass;
-import dev.etcdj.server.statemachine.auth.Permission;
 
 /// How one RPC is served: an entry of [Operations]. Stateless: one object serves all calls.
 public abstract sealed class Operation<Q extends MessageLite>

@@ -1,11 +1,11 @@
 package dev.etcdj.server.api.pipeline;
 
 import com.google.protobuf.MessageLite;
+import dev.etcdj.core.statemachine.auth.AuthInfo;
 import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.proto.status.RpcError;
 import dev.etcdj.server.admission.Account;
 import dev.etcdj.server.admission.Admission;
-import dev.etcdj.server.statemachine.auth.AuthInfo;
 
 /// The stages of every request, on every transport. Their order decides which error a client sees
 /// when several apply, so it is etcd's:

@@ -1,10 +1,10 @@
 package dev.etcdj.server.api.pipeline;
 
+import dev.etcdj.core.consensus.propose.Proposer;
+import dev.etcdj.core.consensus.raftnode.RaftHandle;
+import dev.etcdj.core.membership.Membership;
 import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.proto.status.RpcError;
-import dev.etcdj.server.consensus.propose.Proposer;
-import dev.etcdj.server.consensus.raftnode.RaftHandle;
-import dev.etcdj.server.membership.Membership;
 import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;

@@ -1,10 +1,10 @@
 package dev.etcdj.server.api.pipeline;
 
 import com.google.protobuf.MessageLite;
-import dev.etcdj.server.consensus.propose.Proposer;
-import dev.etcdj.server.statemachine.auth.AuthInfo;
-import dev.etcdj.server.statemachine.state.ApplyResult;
-import dev.etcdj.server.statemachine.state.Command;
+import dev.etcdj.core.consensus.propose.Proposer;
+import dev.etcdj.core.statemachine.auth.AuthInfo;
+import dev.etcdj.core.statemachine.state.ApplyResult;
+import dev.etcdj.core.statemachine.state.Command;
 import org.jspecify.annotations.Nullable;
 
 /// An RPC that goes through the log, `R` being what comes of it.

@@ -2,17 +2,17 @@ package dev.etcdj.server.api.pipeline;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.MessageLite;
+import dev.etcdj.core.statemachine.auth.AuthInfo;
+import dev.etcdj.core.statemachine.auth.AuthState;
+import dev.etcdj.core.statemachine.auth.Permission;
+import dev.etcdj.core.statemachine.space.DeleteSpace;
+import dev.etcdj.core.statemachine.state.ReplicatedState;
 import dev.etcdj.mvcc.txn.OpResult;
 import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.proto.status.RpcError;
 import dev.etcdj.server.admission.quota.Demand;
 import dev.etcdj.server.admission.quota.PrefixQuotas;
 import dev.etcdj.server.config.flags.QuotaFile.Limit;
-import dev.etcdj.server.statemachine.auth.AuthInfo;
-import dev.etcdj.server.statemachine.auth.AuthState;
-import dev.etcdj.server.statemachine.auth.Permission;
-import dev.etcdj.server.statemachine.space.DeleteSpace;
-import dev.etcdj.server.statemachine.state.ReplicatedState;
 import org.jspecify.annotations.Nullable;
 
 /// Asks the [PrefixQuotas] and [DeleteSpace] right before a write is proposed, and words a refusal

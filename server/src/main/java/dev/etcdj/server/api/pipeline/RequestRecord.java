@@ -1,12 +1,12 @@
 package dev.etcdj.server.api.pipeline;
 
 import com.google.protobuf.MessageLite;
+import dev.etcdj.core.statemachine.apply.EntryTimes;
+import dev.etcdj.core.statemachine.state.ApplyResult;
 import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.proto.status.RpcError;
 import dev.etcdj.proto.wire.WireMessage;
 import dev.etcdj.server.api.pipeline.UnaryOperation.Route;
-import dev.etcdj.server.statemachine.apply.EntryTimes;
-import dev.etcdj.server.statemachine.state.ApplyResult;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;

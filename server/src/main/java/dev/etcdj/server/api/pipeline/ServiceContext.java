@@ -1,22 +1,22 @@
 package dev.etcdj.server.api.pipeline;
 
+import dev.etcdj.core.consensus.propose.Proposer;
+import dev.etcdj.core.consensus.propose.RequestIds;
+import dev.etcdj.core.consensus.propose.Timers;
+import dev.etcdj.core.consensus.raftnode.RaftHandle;
+import dev.etcdj.core.consensus.read.LinearizableReads;
+import dev.etcdj.core.lease.LeaseRenewals;
+import dev.etcdj.core.membership.Membership;
+import dev.etcdj.core.statemachine.apply.Applier;
+import dev.etcdj.core.statemachine.space.StoreSpace;
+import dev.etcdj.core.statemachine.state.ReplicatedState;
+import dev.etcdj.core.statemachine.wire.ResponseHeaders;
 import dev.etcdj.mvcc.watch.WatchHub;
 import dev.etcdj.server.admission.Admission;
 import dev.etcdj.server.cluster.health.MemberHealth;
-import dev.etcdj.server.cluster.lease.LeaseRenewals;
 import dev.etcdj.server.cluster.reconfig.MemberChanges;
-import dev.etcdj.server.consensus.propose.Proposer;
-import dev.etcdj.server.consensus.propose.RequestIds;
-import dev.etcdj.server.consensus.propose.Timers;
-import dev.etcdj.server.consensus.raftnode.RaftHandle;
-import dev.etcdj.server.consensus.read.LinearizableReads;
+import dev.etcdj.server.durable.defrag.Defragmentation;
 import dev.etcdj.server.durable.snapshot.SnapshotSource;
-import dev.etcdj.server.membership.Membership;
-import dev.etcdj.server.statemachine.apply.Applier;
-import dev.etcdj.server.statemachine.space.Defragmentation;
-import dev.etcdj.server.statemachine.space.StoreSpace;
-import dev.etcdj.server.statemachine.state.ReplicatedState;
-import dev.etcdj.server.statemachine.wire.ResponseHeaders;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 

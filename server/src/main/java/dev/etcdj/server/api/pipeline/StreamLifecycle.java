@@ -2,11 +2,11 @@ package dev.etcdj.server.api.pipeline;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.MessageLite;
+import dev.etcdj.core.refusal.RefusalReason;
 import dev.etcdj.proto.check.OwnedBy;
 import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.proto.wire.WireMessage;
 import dev.etcdj.server.admission.Flow;
-import dev.etcdj.server.admission.RefusalReason;
 import dev.etcdj.server.admission.StreamMessages;
 import org.jspecify.annotations.Nullable;
 

@@ -2,6 +2,7 @@ package dev.etcdj.server.api.pipeline;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.MessageLite;
+import dev.etcdj.core.statemachine.wire.WatchReply;
 import dev.etcdj.proto.check.OwnedBy;
 import dev.etcdj.proto.etcdserverpb.RangeRequest;
 import dev.etcdj.proto.etcdserverpb.WatchCreateRequest;
@@ -11,7 +12,6 @@ import dev.etcdj.proto.status.RpcError;
 import dev.etcdj.proto.v3electionpb.LeaderRequest;
 import dev.etcdj.proto.wire.WireMessage;
 import dev.etcdj.server.api.pipeline.UnaryOperation.Route;
-import dev.etcdj.server.statemachine.wire.WatchReply;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayDeque;
 import java.util.Queue;

@@ -1,12 +1,12 @@
 package dev.etcdj.server.api.pipeline;
 
 import com.google.protobuf.MessageLite;
+import dev.etcdj.core.consensus.propose.Proposal;
+import dev.etcdj.core.consensus.propose.ProposalCallback;
+import dev.etcdj.core.consensus.read.ReadCallback;
 import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.proto.wire.WireMessage;
 import dev.etcdj.server.admission.Flow;
-import dev.etcdj.server.consensus.propose.Proposal;
-import dev.etcdj.server.consensus.propose.ProposalCallback;
-import dev.etcdj.server.consensus.read.ReadCallback;
 
 /// A call with one request and one response, as its operation sees it. It is also the callback of
 /// its own proposal or read, so that waiting costs no object. [UnaryLifecycle] implements it.

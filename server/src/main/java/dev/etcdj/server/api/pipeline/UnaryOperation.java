@@ -2,9 +2,9 @@ package dev.etcdj.server.api.pipeline;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.MessageLite;
-import dev.etcdj.server.consensus.propose.Proposer;
-import dev.etcdj.server.statemachine.auth.AuthInfo;
-import dev.etcdj.server.statemachine.state.ApplyResult;
+import dev.etcdj.core.consensus.propose.Proposer;
+import dev.etcdj.core.statemachine.auth.AuthInfo;
+import dev.etcdj.core.statemachine.state.ApplyResult;
 
 /// How an RPC with one request and one reply is served. The [Pipeline] asks in the order of the
 /// methods here, on the call's loop; nothing may block. An

@@ -1,6 +1,6 @@
 package dev.etcdj.server.api.pipeline;
 
-import dev.etcdj.server.admission.RefusalReason;
+import dev.etcdj.core.refusal.RefusalReason;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 

@@ -2,6 +2,9 @@ package dev.etcdj.server.api.pipeline;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.MessageLite;
+import dev.etcdj.core.refusal.RefusalReason;
+import dev.etcdj.core.statemachine.auth.AuthState;
+import dev.etcdj.core.statemachine.state.LeaseStore;
 import dev.etcdj.mvcc.KvStore;
 import dev.etcdj.mvcc.txn.RangeQuery;
 import dev.etcdj.proto.authpb.Role;
@@ -16,10 +19,7 @@ import dev.etcdj.proto.etcdserverpb.DeleteRangeRequest;
 import dev.etcdj.proto.etcdserverpb.PutRequest;
 import dev.etcdj.proto.etcdserverpb.RequestOp;
 import dev.etcdj.proto.etcdserverpb.TxnRequest;
-import dev.etcdj.server.admission.RefusalReason;
 import dev.etcdj.server.admission.memory.SizeLimits;
-import dev.etcdj.server.statemachine.auth.AuthState;
-import dev.etcdj.server.statemachine.state.LeaseStore;
 import java.util.List;
 
 /// Refuses a write whose effects would not fit into the heap. Every member applies a committed

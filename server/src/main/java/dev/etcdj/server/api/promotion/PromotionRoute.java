@@ -1,5 +1,7 @@
 package dev.etcdj.server.api.promotion;
 
+import dev.etcdj.core.membership.MemberIds;
+import dev.etcdj.core.membership.Membership;
 import dev.etcdj.proto.etcdserverpb.MemberPromoteRequest;
 import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.proto.status.RpcError;
@@ -14,8 +16,6 @@ import dev.etcdj.server.api.service.Services;
 import dev.etcdj.server.cluster.reconfig.PromotionForwarder;
 import dev.etcdj.server.consensus.peer.PeerIdentity;
 import dev.etcdj.server.consensus.peer.PeerServer;
-import dev.etcdj.server.membership.MemberIds;
-import dev.etcdj.server.membership.Membership;
 import dev.etcdj.server.transport.http.HttpCall;
 import dev.etcdj.server.transport.http.HttpReply;
 import io.netty.handler.codec.http.HttpHeaderNames;

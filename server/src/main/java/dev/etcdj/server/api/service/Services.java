@@ -1,7 +1,7 @@
 package dev.etcdj.server.api.service;
 
+import dev.etcdj.core.login.Credentials;
 import dev.etcdj.proto.etcdserverpb.MemberPromoteRequest;
-import dev.etcdj.server.api.login.Credentials;
 import dev.etcdj.server.api.pipeline.Authenticator;
 import dev.etcdj.server.api.pipeline.Pipeline;
 import dev.etcdj.server.api.pipeline.ServiceContext;

@@ -1,18 +1,18 @@
 package dev.etcdj.server.backup.archive;
 
+import dev.etcdj.core.membership.PeerDirectory;
+import dev.etcdj.core.statemachine.state.AlarmStore;
+import dev.etcdj.core.statemachine.state.ClusterMembership;
+import dev.etcdj.core.statemachine.state.Executor;
+import dev.etcdj.core.statemachine.state.LeaseStore;
+import dev.etcdj.core.statemachine.state.ReplicatedState;
+import dev.etcdj.core.statemachine.wire.EntryDecoder;
 import dev.etcdj.mvcc.KvStore;
 import dev.etcdj.mvcc.StoreMetrics;
 import dev.etcdj.mvcc.backend.Backend;
 import dev.etcdj.raft.log.Entry;
 import dev.etcdj.raft.log.EntryType;
 import dev.etcdj.server.durable.snapshot.DemandingCommit;
-import dev.etcdj.server.membership.PeerDirectory;
-import dev.etcdj.server.statemachine.state.AlarmStore;
-import dev.etcdj.server.statemachine.state.ClusterMembership;
-import dev.etcdj.server.statemachine.state.Executor;
-import dev.etcdj.server.statemachine.state.LeaseStore;
-import dev.etcdj.server.statemachine.state.ReplicatedState;
-import dev.etcdj.server.statemachine.wire.EntryDecoder;
 import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.TimeUnit;

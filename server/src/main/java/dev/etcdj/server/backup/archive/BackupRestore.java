@@ -1,5 +1,9 @@
 package dev.etcdj.server.backup.archive;
 
+import dev.etcdj.core.agent.AgentThreads;
+import dev.etcdj.core.agent.FunctionAgent;
+import dev.etcdj.core.agent.Wakeup;
+import dev.etcdj.core.membership.MemberJson;
 import dev.etcdj.mvcc.StoreEvent;
 import dev.etcdj.mvcc.backend.Backend;
 import dev.etcdj.mvcc.backend.BackendOptions;
@@ -9,9 +13,6 @@ import dev.etcdj.mvcc.backend.LmdbOptions;
 import dev.etcdj.mvcc.backend.ReadView;
 import dev.etcdj.mvcc.bbolt.BboltReader;
 import dev.etcdj.mvcc.bbolt.BboltWriter;
-import dev.etcdj.server.agent.AgentThreads;
-import dev.etcdj.server.agent.FunctionAgent;
-import dev.etcdj.server.agent.Wakeup;
 import dev.etcdj.server.backup.archive.RestorePlan.Restored;
 import dev.etcdj.server.config.ServerConfig;
 import dev.etcdj.server.durable.DataDir;
@@ -26,7 +27,6 @@ import dev.etcdj.server.durable.snapshot.FileDigest;
 import dev.etcdj.server.durable.snapshot.SnapshotFiles;
 import dev.etcdj.server.durable.snapshot.StoreReplacement;
 import dev.etcdj.server.durable.snapshot.StoreSnapshot;
-import dev.etcdj.server.membership.MemberJson;
 import dev.etcdj.wal.io.RealFileStore;
 import java.io.IOException;
 import java.io.InputStream;

@@ -1,10 +1,10 @@
 package dev.etcdj.server.backup.archive;
 
+import dev.etcdj.core.statemachine.state.AuthCommand;
+import dev.etcdj.core.statemachine.state.Command;
+import dev.etcdj.core.statemachine.wire.EntryDecoder;
 import dev.etcdj.raft.log.Entry;
 import dev.etcdj.raft.log.EntryType;
-import dev.etcdj.server.statemachine.state.AuthCommand;
-import dev.etcdj.server.statemachine.state.Command;
-import dev.etcdj.server.statemachine.wire.EntryDecoder;
 import java.io.IOException;
 import java.util.LinkedHashSet;
 import java.util.List;

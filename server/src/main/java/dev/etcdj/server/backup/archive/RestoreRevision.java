@@ -2,10 +2,10 @@ package dev.etcdj.server.backup.archive;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import dev.etcdj.core.membership.Member;
 import dev.etcdj.server.config.BackupConfig;
 import dev.etcdj.server.durable.InitialCluster;
 import dev.etcdj.server.durable.RecoveryRevision;
-import dev.etcdj.server.membership.Member;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Files;

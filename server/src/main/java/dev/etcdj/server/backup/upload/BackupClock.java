@@ -1,9 +1,9 @@
 package dev.etcdj.server.backup.upload;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import dev.etcdj.core.consensus.raftnode.RaftView;
 import dev.etcdj.raft.log.Entry;
 import dev.etcdj.server.backup.archive.LogHeader.ClockRun;
-import dev.etcdj.server.consensus.raftnode.RaftView;
 import java.time.InstantSource;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;

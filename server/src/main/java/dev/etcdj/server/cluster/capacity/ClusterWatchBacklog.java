@@ -2,16 +2,15 @@ package dev.etcdj.server.cluster.capacity;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import com.google.protobuf.ByteString;
+import dev.etcdj.core.consensus.peer.MemberCalls;
+import dev.etcdj.core.consensus.peer.MemberCalls.Reply;
+import dev.etcdj.core.consensus.peer.MemberCalls.Served;
+import dev.etcdj.core.consensus.peer.MemberCalls.Unsupported;
+import dev.etcdj.core.consensus.peer.PeerCalls;
+import dev.etcdj.core.membership.Member;
+import dev.etcdj.core.membership.Membership;
 import dev.etcdj.server.admission.Backlog;
 import dev.etcdj.server.admission.Flow;
-import dev.etcdj.server.consensus.peer.MemberCalls;
-import dev.etcdj.server.consensus.peer.MemberCalls.Reply;
-import dev.etcdj.server.consensus.peer.MemberCalls.Served;
-import dev.etcdj.server.consensus.peer.MemberCalls.Unsupported;
-import dev.etcdj.server.consensus.peer.PeerCalls;
-import dev.etcdj.server.consensus.peer.PeerServer;
-import dev.etcdj.server.membership.Member;
-import dev.etcdj.server.membership.Membership;
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -124,7 +123,7 @@ public final class ClusterWatchBacklog {
   ///
   /// @param received gets the id and the backlogs of a member
   public void serve(
-      BiConsumer<String, PeerServer.Answering> routes, BiConsumer<Long, List<Backlog>> received) {
+      BiConsumer<String, PeerCalls.Handler> routes, BiConsumer<Long, List<Backlog>> received) {
     routes.accept(PATH, (body, to) -> receive(body, ClusterWatchBacklog::decode, received, to));
     routes.accept(
         AGE_PATH, (body, to) -> receive(body, ClusterWatchBacklog::decodeAge, received, to));

@@ -1,11 +1,11 @@
 package dev.etcdj.server.cluster.capacity;
 
+import dev.etcdj.core.consensus.propose.Timers;
+import dev.etcdj.core.membership.Member;
+import dev.etcdj.core.membership.Membership;
+import dev.etcdj.core.statemachine.space.IndexSpace;
 import dev.etcdj.server.cluster.health.MemberState;
 import dev.etcdj.server.cluster.health.PeerStates;
-import dev.etcdj.server.consensus.propose.Timers;
-import dev.etcdj.server.membership.Member;
-import dev.etcdj.server.membership.Membership;
-import dev.etcdj.server.statemachine.space.IndexSpace;
 
 /// Tells [IndexSpace] how much memory the other voters have for the key index. Runs on the timers'
 /// thread.

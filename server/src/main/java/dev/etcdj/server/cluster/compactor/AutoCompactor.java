@@ -1,12 +1,12 @@
 package dev.etcdj.server.cluster.compactor;
 
+import dev.etcdj.core.consensus.propose.ProposalCallback;
+import dev.etcdj.core.consensus.propose.Proposer;
+import dev.etcdj.core.consensus.propose.Timers;
+import dev.etcdj.core.statemachine.state.ApplyResult;
 import dev.etcdj.proto.etcdserverpb.CompactionRequest;
 import dev.etcdj.proto.etcdserverpb.InternalRaftRequest;
 import dev.etcdj.server.config.CompactionConfig.Auto;
-import dev.etcdj.server.consensus.propose.ProposalCallback;
-import dev.etcdj.server.consensus.propose.Proposer;
-import dev.etcdj.server.consensus.propose.Timers;
-import dev.etcdj.server.statemachine.state.ApplyResult;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.concurrent.TimeUnit;

@@ -1,17 +1,17 @@
 package dev.etcdj.server.cluster.corruption;
 
+import dev.etcdj.core.consensus.propose.Connections;
+import dev.etcdj.core.consensus.propose.Proposer;
+import dev.etcdj.core.consensus.propose.Timers;
+import dev.etcdj.core.consensus.raftnode.RaftHandle;
+import dev.etcdj.core.consensus.raftnode.TransferReason;
+import dev.etcdj.core.membership.Member;
+import dev.etcdj.core.membership.Membership;
+import dev.etcdj.core.statemachine.state.AlarmStore;
 import dev.etcdj.proto.check.OwnedBy;
 import dev.etcdj.proto.etcdserverpb.AlarmRequest;
 import dev.etcdj.proto.etcdserverpb.AlarmType;
 import dev.etcdj.proto.etcdserverpb.InternalRaftRequest;
-import dev.etcdj.server.consensus.propose.Connections;
-import dev.etcdj.server.consensus.propose.Proposer;
-import dev.etcdj.server.consensus.propose.Timers;
-import dev.etcdj.server.consensus.raftnode.RaftHandle;
-import dev.etcdj.server.consensus.raftnode.TransferReason;
-import dev.etcdj.server.membership.Member;
-import dev.etcdj.server.membership.Membership;
-import dev.etcdj.server.statemachine.state.AlarmStore;
 import java.util.List;
 import java.util.function.Consumer;
 

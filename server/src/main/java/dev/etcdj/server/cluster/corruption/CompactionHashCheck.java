@@ -1,8 +1,8 @@
 package dev.etcdj.server.cluster.corruption;
 
+import dev.etcdj.core.membership.MemberIds;
 import dev.etcdj.mvcc.HashResult;
 import dev.etcdj.mvcc.KvStore;
-import dev.etcdj.server.membership.MemberIds;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;

@@ -1,9 +1,9 @@
 package dev.etcdj.server.cluster.corruption;
 
+import dev.etcdj.core.consensus.propose.Proposer;
 import dev.etcdj.proto.etcdserverpb.AlarmRequest;
 import dev.etcdj.proto.etcdserverpb.AlarmType;
 import dev.etcdj.proto.etcdserverpb.InternalRaftRequest;
-import dev.etcdj.server.consensus.propose.Proposer;
 import java.util.function.LongConsumer;
 
 /// Raises CORRUPT for the member that it is given, or for the whole cluster when that is 0. It is

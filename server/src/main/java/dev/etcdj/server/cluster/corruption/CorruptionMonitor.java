@@ -1,12 +1,12 @@
 package dev.etcdj.server.cluster.corruption;
 
+import dev.etcdj.core.consensus.propose.Timers;
+import dev.etcdj.core.consensus.raftnode.RaftHandle;
+import dev.etcdj.core.consensus.read.LinearizableReads;
 import dev.etcdj.mvcc.KvStore;
 import dev.etcdj.proto.check.StorageException;
 import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.server.config.CorruptionConfig;
-import dev.etcdj.server.consensus.propose.Timers;
-import dev.etcdj.server.consensus.raftnode.RaftHandle;
-import dev.etcdj.server.consensus.read.LinearizableReads;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;

@@ -1,15 +1,15 @@
 package dev.etcdj.server.cluster.corruption;
 
+import dev.etcdj.core.consensus.peer.PeerCalls;
+import dev.etcdj.core.consensus.propose.Timers;
+import dev.etcdj.core.consensus.raftnode.RaftHandle;
+import dev.etcdj.core.membership.Member;
+import dev.etcdj.core.membership.MemberIds;
+import dev.etcdj.core.membership.Membership;
+import dev.etcdj.core.statemachine.apply.ApplyLoop;
+import dev.etcdj.core.statemachine.state.AlarmStore;
+import dev.etcdj.core.statemachine.state.EffectSums;
 import dev.etcdj.proto.check.OwnedBy;
-import dev.etcdj.server.consensus.peer.PeerCalls;
-import dev.etcdj.server.consensus.propose.Timers;
-import dev.etcdj.server.consensus.raftnode.RaftHandle;
-import dev.etcdj.server.membership.Member;
-import dev.etcdj.server.membership.MemberIds;
-import dev.etcdj.server.membership.Membership;
-import dev.etcdj.server.statemachine.apply.ApplyLoop;
-import dev.etcdj.server.statemachine.state.AlarmStore;
-import dev.etcdj.server.statemachine.state.EffectSums;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;

@@ -1,6 +1,6 @@
 package dev.etcdj.server.cluster.corruption;
 
-import dev.etcdj.server.statemachine.state.EffectSums;
+import dev.etcdj.core.statemachine.state.EffectSums;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;

@@ -1,6 +1,6 @@
 package dev.etcdj.server.cluster.corruption;
 
-import dev.etcdj.server.membership.Member;
+import dev.etcdj.core.membership.Member;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;

@@ -1,8 +1,8 @@
 package dev.etcdj.server.cluster.corruption;
 
+import dev.etcdj.core.membership.MemberIds;
 import dev.etcdj.mvcc.HashResult;
 import dev.etcdj.mvcc.KvStore;
-import dev.etcdj.server.membership.MemberIds;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;

@@ -1,14 +1,14 @@
 package dev.etcdj.server.cluster.corruption;
 
 import com.google.gson.JsonParseException;
+import dev.etcdj.core.membership.Member;
+import dev.etcdj.core.membership.MemberIds;
+import dev.etcdj.core.membership.Membership;
 import dev.etcdj.mvcc.HashResult;
 import dev.etcdj.mvcc.KvStore;
 import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.server.consensus.peer.PeerClient;
 import dev.etcdj.server.consensus.peer.PeerServer;
-import dev.etcdj.server.membership.Member;
-import dev.etcdj.server.membership.MemberIds;
-import dev.etcdj.server.membership.Membership;
 import dev.etcdj.server.transport.http.HttpCall;
 import dev.etcdj.server.transport.http.HttpReply;
 import java.nio.charset.StandardCharsets;

@@ -1,10 +1,10 @@
 package dev.etcdj.server.cluster.corruption;
 
+import dev.etcdj.core.consensus.read.LinearizableReads;
+import dev.etcdj.core.membership.MemberIds;
 import dev.etcdj.mvcc.HashResult;
 import dev.etcdj.mvcc.KvStore;
 import dev.etcdj.proto.status.EtcdException;
-import dev.etcdj.server.consensus.read.LinearizableReads;
-import dev.etcdj.server.membership.MemberIds;
 import java.util.Comparator;
 import java.util.concurrent.CompletionException;
 import java.util.function.Supplier;

@@ -1,10 +1,10 @@
 package dev.etcdj.server.cluster.corruption;
 
-import dev.etcdj.server.consensus.peer.MemberCalls;
-import dev.etcdj.server.consensus.peer.MemberCalls.Served;
-import dev.etcdj.server.consensus.peer.MemberCalls.Unsupported;
-import dev.etcdj.server.consensus.peer.PeerServer;
-import dev.etcdj.server.membership.Member;
+import dev.etcdj.core.consensus.peer.MemberCalls;
+import dev.etcdj.core.consensus.peer.MemberCalls.Served;
+import dev.etcdj.core.consensus.peer.MemberCalls.Unsupported;
+import dev.etcdj.core.consensus.peer.PeerCalls;
+import dev.etcdj.core.membership.Member;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.function.Consumer;
@@ -50,7 +50,7 @@ public record ReplicaAlarm(MemberCalls calls, LongConsumer alarm) {
   /// Returns the handler of [#PATH].
   ///
   /// @param end stops this member
-  public PeerServer.Answering route(Consumer<Throwable> end) {
+  public PeerCalls.Handler route(Consumer<Throwable> end) {
     return (request, answer) ->
         calls.serve(
             request,

@@ -1,13 +1,13 @@
 package dev.etcdj.server.cluster.corruption;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import dev.etcdj.core.consensus.peer.PeerCalls;
+import dev.etcdj.core.consensus.propose.Timers;
+import dev.etcdj.core.membership.Member;
+import dev.etcdj.core.membership.MemberIds;
+import dev.etcdj.core.membership.Membership;
 import dev.etcdj.raft.check.LostEntries;
-import dev.etcdj.server.consensus.peer.PeerCalls;
-import dev.etcdj.server.consensus.propose.Timers;
 import dev.etcdj.server.durable.Watermarks;
-import dev.etcdj.server.membership.Member;
-import dev.etcdj.server.membership.MemberIds;
-import dev.etcdj.server.membership.Membership;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.HashMap;

@@ -1,9 +1,9 @@
 package dev.etcdj.server.cluster.health;
 
 import com.google.errorprone.annotations.ThreadSafe;
+import dev.etcdj.core.consensus.raftnode.RaftHandle;
+import dev.etcdj.core.statemachine.space.StoreSpace;
 import dev.etcdj.server.cluster.health.DiskFault.Kind;
-import dev.etcdj.server.consensus.raftnode.RaftHandle;
-import dev.etcdj.server.statemachine.space.StoreSpace;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;

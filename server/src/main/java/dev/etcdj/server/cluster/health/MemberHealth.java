@@ -1,15 +1,14 @@
 package dev.etcdj.server.cluster.health;
 
 import com.google.errorprone.annotations.ThreadSafe;
+import dev.etcdj.core.consensus.peer.MemberCalls;
+import dev.etcdj.core.consensus.peer.PeerCalls;
+import dev.etcdj.core.consensus.propose.Connections;
+import dev.etcdj.core.consensus.propose.Timers;
+import dev.etcdj.core.consensus.raftnode.RaftHandle;
+import dev.etcdj.core.membership.Member;
 import dev.etcdj.server.cluster.health.LocalFaults.Fault;
 import dev.etcdj.server.cluster.health.MemberState.Kind;
-import dev.etcdj.server.consensus.peer.MemberCalls;
-import dev.etcdj.server.consensus.peer.PeerCalls;
-import dev.etcdj.server.consensus.peer.PeerServer;
-import dev.etcdj.server.consensus.propose.Connections;
-import dev.etcdj.server.consensus.propose.Timers;
-import dev.etcdj.server.consensus.raftnode.RaftHandle;
-import dev.etcdj.server.membership.Member;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -111,7 +110,7 @@ public final class MemberHealth implements Connections {
   }
 
   /// Passes the path and the handler of each route on which members ask for this one's state.
-  public void addPeerRoutes(BiConsumer<String, PeerServer.Answering> routes) {
+  public void addPeerRoutes(BiConsumer<String, PeerCalls.Handler> routes) {
     routes.accept(PATH, this::serve);
     new ReleasedRoutes(calls, this::ownState, faults.electionNanos).addTo(routes);
   }

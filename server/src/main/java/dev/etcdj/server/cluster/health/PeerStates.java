@@ -1,12 +1,12 @@
 package dev.etcdj.server.cluster.health;
 
 import com.google.errorprone.annotations.ThreadSafe;
-import dev.etcdj.server.consensus.peer.MemberCalls;
-import dev.etcdj.server.consensus.peer.MemberCalls.Failed;
-import dev.etcdj.server.consensus.peer.MemberCalls.Reply;
-import dev.etcdj.server.consensus.peer.MemberCalls.Served;
-import dev.etcdj.server.consensus.peer.MemberCalls.Unsupported;
-import dev.etcdj.server.membership.Member;
+import dev.etcdj.core.consensus.peer.MemberCalls;
+import dev.etcdj.core.consensus.peer.MemberCalls.Failed;
+import dev.etcdj.core.consensus.peer.MemberCalls.Reply;
+import dev.etcdj.core.consensus.peer.MemberCalls.Served;
+import dev.etcdj.core.consensus.peer.MemberCalls.Unsupported;
+import dev.etcdj.core.membership.Member;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Map;

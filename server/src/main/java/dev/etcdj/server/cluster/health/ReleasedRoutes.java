@@ -1,12 +1,12 @@
 package dev.etcdj.server.cluster.health;
 
+import dev.etcdj.core.consensus.peer.MemberCalls;
+import dev.etcdj.core.consensus.peer.MemberCalls.Failed;
+import dev.etcdj.core.consensus.peer.MemberCalls.Reply;
+import dev.etcdj.core.consensus.peer.MemberCalls.Served;
+import dev.etcdj.core.consensus.peer.MemberCalls.Unsupported;
+import dev.etcdj.core.consensus.peer.PeerCalls;
 import dev.etcdj.server.cluster.health.MemberState.Disk;
-import dev.etcdj.server.consensus.peer.MemberCalls;
-import dev.etcdj.server.consensus.peer.MemberCalls.Failed;
-import dev.etcdj.server.consensus.peer.MemberCalls.Reply;
-import dev.etcdj.server.consensus.peer.MemberCalls.Served;
-import dev.etcdj.server.consensus.peer.MemberCalls.Unsupported;
-import dev.etcdj.server.consensus.peer.PeerServer;
 import java.nio.ByteBuffer;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
@@ -31,7 +31,7 @@ record ReleasedRoutes(MemberCalls calls, Supplier<MemberState> own, long electio
   static final String DISK = "/members/disk";
   private static final int DISK_BYTES = 1 + 3 * Long.BYTES;
 
-  void addTo(BiConsumer<String, PeerServer.Answering> routes) {
+  void addTo(BiConsumer<String, PeerCalls.Handler> routes) {
     routes.accept(DISK, route(1, query -> disk(query.getLong())));
     routes.accept("/members/leader-priority", route(1, query -> priority(query.getLong())));
     routes.accept(
@@ -42,8 +42,7 @@ record ReleasedRoutes(MemberCalls calls, Supplier<MemberState> own, long electio
         route(0, _ -> new byte[] {(byte) (own.get().acceptsCheckpoints() ? 1 : 0)}));
   }
 
-  private PeerServer.Answering route(
-      int arguments, Function<ByteBuffer, byte @Nullable []> handler) {
+  private PeerCalls.Handler route(int arguments, Function<ByteBuffer, byte @Nullable []> handler) {
     return (request, answer) -> calls.serve(request, arguments, answer, handler);
   }
 

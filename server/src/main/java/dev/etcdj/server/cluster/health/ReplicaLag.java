@@ -1,9 +1,9 @@
 package dev.etcdj.server.cluster.health;
 
 import com.google.errorprone.annotations.ThreadSafe;
-import dev.etcdj.server.consensus.propose.Timers;
-import dev.etcdj.server.consensus.read.LinearizableReads;
-import dev.etcdj.server.membership.Membership;
+import dev.etcdj.core.consensus.propose.Timers;
+import dev.etcdj.core.consensus.read.LinearizableReads;
+import dev.etcdj.core.membership.Membership;
 import java.util.function.LongSupplier;
 
 /// Measures how far a replica is behind, as the time that a linearizable read takes on it. That

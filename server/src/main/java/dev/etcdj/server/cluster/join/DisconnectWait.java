@@ -1,6 +1,6 @@
 package dev.etcdj.server.cluster.join;
 
-import dev.etcdj.server.consensus.propose.Timers;
+import dev.etcdj.core.consensus.propose.Timers;
 import java.util.concurrent.Semaphore;
 import java.util.function.BooleanSupplier;
 

@@ -1,7 +1,7 @@
 package dev.etcdj.server.cluster.join;
 
-import dev.etcdj.server.consensus.propose.Connections;
-import dev.etcdj.server.membership.Membership;
+import dev.etcdj.core.consensus.propose.Connections;
+import dev.etcdj.core.membership.Membership;
 import io.netty.util.NetUtil;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;

@@ -1,12 +1,12 @@
 package dev.etcdj.server.cluster.join;
 
+import dev.etcdj.core.membership.Member;
 import dev.etcdj.raft.log.Bytes;
 import dev.etcdj.raft.log.ConfState;
 import dev.etcdj.raft.log.Snapshot;
 import dev.etcdj.server.consensus.peer.PeerClient;
 import dev.etcdj.server.durable.RunningCluster;
 import dev.etcdj.server.durable.StartException;
-import dev.etcdj.server.membership.Member;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.net.URI;

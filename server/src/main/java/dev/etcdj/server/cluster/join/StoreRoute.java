@@ -1,19 +1,19 @@
 package dev.etcdj.server.cluster.join;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import dev.etcdj.core.consensus.peer.PeerCalls;
+import dev.etcdj.core.consensus.propose.Proposer;
+import dev.etcdj.core.consensus.propose.Timers;
+import dev.etcdj.core.consensus.raftnode.RaftHandle;
+import dev.etcdj.core.statemachine.state.ApplyResult;
+import dev.etcdj.core.statemachine.state.ReplicatedState;
 import dev.etcdj.proto.check.StorageException;
 import dev.etcdj.proto.etcdserverpb.AlarmRequest;
 import dev.etcdj.proto.etcdserverpb.AlarmType;
 import dev.etcdj.proto.etcdserverpb.InternalRaftRequest;
-import dev.etcdj.server.consensus.peer.PeerCalls;
 import dev.etcdj.server.consensus.peer.PeerServer;
-import dev.etcdj.server.consensus.propose.Proposer;
-import dev.etcdj.server.consensus.propose.Timers;
-import dev.etcdj.server.consensus.raftnode.RaftHandle;
 import dev.etcdj.server.durable.snapshot.SnapshotTaker;
 import dev.etcdj.server.durable.snapshot.StoreSnapshot;
-import dev.etcdj.server.statemachine.state.ApplyResult;
-import dev.etcdj.server.statemachine.state.ReplicatedState;
 import dev.etcdj.server.transport.http.HttpCall;
 import dev.etcdj.server.transport.http.HttpReply;
 import java.io.IOException;

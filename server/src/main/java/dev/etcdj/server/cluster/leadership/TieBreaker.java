@@ -1,13 +1,13 @@
 package dev.etcdj.server.cluster.leadership;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import dev.etcdj.core.consensus.raftnode.RaftHandle;
+import dev.etcdj.core.consensus.raftnode.RaftView;
+import dev.etcdj.core.consensus.raftnode.TransferReason;
 import dev.etcdj.server.cluster.health.LocalFaults;
 import dev.etcdj.server.cluster.health.MemberHealth;
 import dev.etcdj.server.cluster.health.MemberHealth.Successor;
 import dev.etcdj.server.cluster.health.MemberState;
-import dev.etcdj.server.consensus.raftnode.RaftHandle;
-import dev.etcdj.server.consensus.raftnode.RaftView;
-import dev.etcdj.server.consensus.raftnode.TransferReason;
 import java.util.Map;
 import java.util.function.LongSupplier;
 

@@ -1,15 +1,15 @@
 package dev.etcdj.server.cluster.reconfig;
 
+import dev.etcdj.core.consensus.propose.ProposalCallback;
+import dev.etcdj.core.consensus.propose.Timers;
+import dev.etcdj.core.consensus.raftnode.RaftHandle;
+import dev.etcdj.core.membership.Member;
+import dev.etcdj.core.membership.MemberJson;
+import dev.etcdj.core.membership.Membership;
+import dev.etcdj.core.statemachine.state.ApplyResult;
 import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.proto.status.RpcError;
 import dev.etcdj.server.consensus.peer.PeerClient;
-import dev.etcdj.server.consensus.propose.ProposalCallback;
-import dev.etcdj.server.consensus.propose.Timers;
-import dev.etcdj.server.consensus.raftnode.RaftHandle;
-import dev.etcdj.server.membership.Member;
-import dev.etcdj.server.membership.MemberJson;
-import dev.etcdj.server.membership.Membership;
-import dev.etcdj.server.statemachine.state.ApplyResult;
 import io.netty.handler.codec.http.HttpHeaderNames;
 import java.nio.charset.StandardCharsets;
 import java.util.List;

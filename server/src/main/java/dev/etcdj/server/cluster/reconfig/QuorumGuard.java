@@ -1,9 +1,9 @@
 package dev.etcdj.server.cluster.reconfig;
 
+import dev.etcdj.core.consensus.propose.Connections;
+import dev.etcdj.core.membership.Member;
+import dev.etcdj.core.membership.Membership;
 import dev.etcdj.proto.status.RpcError;
-import dev.etcdj.server.consensus.propose.Connections;
-import dev.etcdj.server.membership.Member;
-import dev.etcdj.server.membership.Membership;
 import java.util.List;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;

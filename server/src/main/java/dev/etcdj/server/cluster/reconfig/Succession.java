@@ -1,10 +1,10 @@
 package dev.etcdj.server.cluster.reconfig;
 
-import dev.etcdj.server.consensus.propose.Timers;
-import dev.etcdj.server.consensus.raftnode.RaftHandle;
-import dev.etcdj.server.consensus.raftnode.RaftView;
-import dev.etcdj.server.membership.Member;
-import dev.etcdj.server.membership.Membership;
+import dev.etcdj.core.consensus.propose.Timers;
+import dev.etcdj.core.consensus.raftnode.RaftHandle;
+import dev.etcdj.core.consensus.raftnode.RaftView;
+import dev.etcdj.core.membership.Member;
+import dev.etcdj.core.membership.Membership;
 import java.util.Comparator;
 import java.util.function.LongPredicate;
 import java.util.function.LongSupplier;

@@ -1,10 +1,10 @@
 package dev.etcdj.server.cluster.version;
 
+import dev.etcdj.core.consensus.read.LinearizableReads;
+import dev.etcdj.core.membership.MemberIds;
+import dev.etcdj.core.membership.Membership;
+import dev.etcdj.core.statemachine.state.DowngradeJob;
 import dev.etcdj.server.consensus.peer.PeerServer;
-import dev.etcdj.server.consensus.read.LinearizableReads;
-import dev.etcdj.server.membership.MemberIds;
-import dev.etcdj.server.membership.Membership;
-import dev.etcdj.server.statemachine.state.DowngradeJob;
 import dev.etcdj.server.transport.http.HttpReply;
 import java.nio.charset.StandardCharsets;
 

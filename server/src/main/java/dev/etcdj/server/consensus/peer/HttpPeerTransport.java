@@ -1,5 +1,6 @@
 package dev.etcdj.server.consensus.peer;
 
+import dev.etcdj.core.consensus.peer.PeerTransport;
 import dev.etcdj.raft.message.Message;
 import java.time.InstantSource;
 import java.util.ArrayList;

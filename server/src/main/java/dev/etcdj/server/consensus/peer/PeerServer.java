@@ -1,8 +1,9 @@
 package dev.etcdj.server.consensus.peer;
 
 import com.google.gson.stream.JsonWriter;
-import dev.etcdj.server.membership.Member;
-import dev.etcdj.server.membership.Membership;
+import dev.etcdj.core.consensus.peer.PeerCalls;
+import dev.etcdj.core.membership.Member;
+import dev.etcdj.core.membership.Membership;
 import dev.etcdj.server.transport.http.ConnectionLimit;
 import dev.etcdj.server.transport.http.EventLoops;
 import dev.etcdj.server.transport.http.HttpReply;
@@ -84,14 +85,8 @@ public final class PeerServer implements AutoCloseable {
     router.add(method, path, new Route.Buffered(maxBodyBytes, handler));
   }
 
-  /// What other members ask by [PeerCalls]. Never blocks.
-  @FunctionalInterface
-  public interface Answering {
-    void serve(byte[] body, PeerCalls.Answer answer);
-  }
-
   /// Answers what other members post to `path`.
-  public void answer(String path, Answering answering) {
+  public void answer(String path, PeerCalls.Handler answering) {
     addHandler(
         "POST",
         path,

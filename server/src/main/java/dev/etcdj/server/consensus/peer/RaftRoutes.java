@@ -1,7 +1,7 @@
 package dev.etcdj.server.consensus.peer;
 
+import dev.etcdj.core.membership.Membership;
 import dev.etcdj.raft.message.Message;
-import dev.etcdj.server.membership.Membership;
 import dev.etcdj.server.transport.http.HttpCall;
 import dev.etcdj.server.transport.http.HttpReply;
 import dev.etcdj.server.transport.http.Route;

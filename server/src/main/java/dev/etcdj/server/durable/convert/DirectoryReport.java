@@ -1,5 +1,7 @@
 package dev.etcdj.server.durable.convert;
 
+import dev.etcdj.core.membership.Member;
+import dev.etcdj.core.statemachine.space.IndexMemory;
 import dev.etcdj.mvcc.backend.LmdbBackend;
 import dev.etcdj.proto.check.StorageException;
 import dev.etcdj.server.config.ServerConfig;
@@ -7,8 +9,6 @@ import dev.etcdj.server.durable.DataDir;
 import dev.etcdj.server.durable.MemberLog;
 import dev.etcdj.server.durable.MemberStorage;
 import dev.etcdj.server.durable.StartException;
-import dev.etcdj.server.membership.Member;
-import dev.etcdj.server.statemachine.space.IndexMemory;
 import dev.etcdj.wal.io.RealFileStore;
 import java.io.IOException;
 import java.nio.file.Files;

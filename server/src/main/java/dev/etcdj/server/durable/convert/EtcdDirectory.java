@@ -1,5 +1,6 @@
 package dev.etcdj.server.durable.convert;
 
+import dev.etcdj.core.statemachine.wire.V2Requests;
 import dev.etcdj.mvcc.backend.Bucket;
 import dev.etcdj.mvcc.backend.LmdbBackend;
 import dev.etcdj.mvcc.bbolt.BboltReader;
@@ -8,7 +9,6 @@ import dev.etcdj.raft.log.Entry;
 import dev.etcdj.raft.log.EntryType;
 import dev.etcdj.server.durable.DataDir;
 import dev.etcdj.server.durable.StartException;
-import dev.etcdj.server.statemachine.wire.V2Requests;
 import dev.etcdj.wal.Wal;
 import dev.etcdj.wal.WalConfig;
 import dev.etcdj.wal.WalContents;

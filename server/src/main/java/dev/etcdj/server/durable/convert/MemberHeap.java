@@ -1,8 +1,8 @@
 package dev.etcdj.server.durable.convert;
 
 import com.sun.management.OperatingSystemMXBean;
+import dev.etcdj.core.statemachine.space.IndexMemory;
 import dev.etcdj.server.config.ServerConfig;
-import dev.etcdj.server.statemachine.space.IndexMemory;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
 import java.nio.file.Files;

@@ -1,9 +1,9 @@
 package dev.etcdj.server.durable.convert;
 
+import dev.etcdj.core.statemachine.wire.EntryDecoder;
 import dev.etcdj.proto.etcdserverpb.InternalRaftRequest;
 import dev.etcdj.raft.log.Entry;
 import dev.etcdj.raft.log.EntryType;
-import dev.etcdj.server.statemachine.wire.EntryDecoder;
 import java.io.IOException;
 import java.util.List;
 import org.jspecify.annotations.Nullable;

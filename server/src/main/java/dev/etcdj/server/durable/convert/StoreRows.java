@@ -2,14 +2,14 @@ package dev.etcdj.server.durable.convert;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
+import dev.etcdj.core.membership.Member;
+import dev.etcdj.core.membership.MemberJson;
 import dev.etcdj.mvcc.backend.Bucket;
 import dev.etcdj.mvcc.backend.ReadView;
 import dev.etcdj.mvcc.bbolt.BboltReader;
 import dev.etcdj.mvcc.schema.NamedRows;
 import dev.etcdj.mvcc.schema.RowKeys;
 import dev.etcdj.server.durable.snapshot.SnapshotStore;
-import dev.etcdj.server.membership.Member;
-import dev.etcdj.server.membership.MemberJson;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.EnumMap;

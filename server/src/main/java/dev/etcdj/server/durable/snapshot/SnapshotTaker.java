@@ -1,10 +1,10 @@
 package dev.etcdj.server.durable.snapshot;
 
+import dev.etcdj.core.statemachine.apply.ApplyLoop;
+import dev.etcdj.core.statemachine.state.ClusterMembership;
+import dev.etcdj.core.statemachine.state.ReplicatedState;
 import dev.etcdj.raft.log.Bytes;
 import dev.etcdj.raft.log.Snapshot;
-import dev.etcdj.server.statemachine.apply.ApplyLoop;
-import dev.etcdj.server.statemachine.state.ClusterMembership;
-import dev.etcdj.server.statemachine.state.ReplicatedState;
 import java.nio.file.Path;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;

@@ -1,10 +1,10 @@
 package dev.etcdj.server.durable.snapshot;
 
+import dev.etcdj.core.statemachine.apply.SnapshotInstaller;
+import dev.etcdj.core.statemachine.state.ReplicatedState;
 import dev.etcdj.mvcc.KvStore;
 import dev.etcdj.mvcc.watch.WatchHub;
 import dev.etcdj.raft.log.Snapshot;
-import dev.etcdj.server.statemachine.apply.SnapshotInstaller;
-import dev.etcdj.server.statemachine.state.ReplicatedState;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 

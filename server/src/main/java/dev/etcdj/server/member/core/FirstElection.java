@@ -1,11 +1,11 @@
 package dev.etcdj.server.member.core;
 
-import dev.etcdj.server.consensus.peer.PeerTransport;
-import dev.etcdj.server.consensus.propose.Timers;
-import dev.etcdj.server.consensus.raftnode.RaftLoop;
+import dev.etcdj.core.consensus.peer.PeerTransport;
+import dev.etcdj.core.consensus.propose.Timers;
+import dev.etcdj.core.consensus.raftnode.RaftLoop;
+import dev.etcdj.core.membership.Member;
+import dev.etcdj.core.membership.Membership;
 import dev.etcdj.server.durable.InitialCluster;
-import dev.etcdj.server.membership.Member;
-import dev.etcdj.server.membership.Membership;
 import java.util.List;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;

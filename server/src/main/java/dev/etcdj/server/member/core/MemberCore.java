@@ -1,18 +1,26 @@
 package dev.etcdj.server.member.core;
 
-import dev.etcdj.mvcc.KvStore;
+import dev.etcdj.core.agent.DrivenAgent;
+import dev.etcdj.core.agent.FunctionAgent;
+import dev.etcdj.core.agent.Wakeup;
+import dev.etcdj.core.consensus.peer.MemberCalls;
+import dev.etcdj.core.consensus.peer.PeerCalls;
+import dev.etcdj.core.consensus.raftnode.RaftLoop;
+import dev.etcdj.core.membership.MemberReplacedException;
+import dev.etcdj.core.node.Node;
+import dev.etcdj.core.node.NodeStorage;
+import dev.etcdj.core.node.PeerHealth;
+import dev.etcdj.core.node.StateMachine;
+import dev.etcdj.core.node.Wakeups;
+import dev.etcdj.core.statemachine.apply.SnapshotInstaller;
+import dev.etcdj.core.statemachine.state.ClusterMembership;
+import dev.etcdj.core.statemachine.state.ReplicatedState;
+import dev.etcdj.core.statemachine.wire.ResponseHeaders;
 import dev.etcdj.mvcc.watch.WatchHub;
 import dev.etcdj.proto.etcdserverpb.AlarmType;
-import dev.etcdj.raft.RaftConfig;
-import dev.etcdj.raft.RawNode;
 import dev.etcdj.raft.check.LostEntries;
 import dev.etcdj.raft.message.Message;
-import dev.etcdj.raft.trace.TraceSink;
 import dev.etcdj.server.admission.Admission;
-import dev.etcdj.server.agent.Agent;
-import dev.etcdj.server.agent.ChainedAgent;
-import dev.etcdj.server.agent.FunctionAgent;
-import dev.etcdj.server.agent.Wakeup;
 import dev.etcdj.server.api.pipeline.BigReads;
 import dev.etcdj.server.api.pipeline.ServiceContext;
 import dev.etcdj.server.cluster.capacity.ClusterWatchBacklog;
@@ -30,37 +38,19 @@ import dev.etcdj.server.cluster.leadership.LeaderPriority;
 import dev.etcdj.server.cluster.leadership.TieBreaker;
 import dev.etcdj.server.config.Feature;
 import dev.etcdj.server.config.ServerConfig;
-import dev.etcdj.server.consensus.peer.MemberCalls;
-import dev.etcdj.server.consensus.peer.PeerCalls;
-import dev.etcdj.server.consensus.peer.PeerServer;
-import dev.etcdj.server.consensus.peer.PeerTransport;
-import dev.etcdj.server.consensus.raftnode.LogCompactor;
-import dev.etcdj.server.consensus.raftnode.RaftLoop;
-import dev.etcdj.server.consensus.raftnode.ReadyPump;
-import dev.etcdj.server.consensus.raftnode.WalLog;
-import dev.etcdj.server.consensus.read.ReadLeases;
 import dev.etcdj.server.durable.DataDir;
 import dev.etcdj.server.durable.Fence;
 import dev.etcdj.server.durable.MemberLog;
 import dev.etcdj.server.durable.MemberStorage;
 import dev.etcdj.server.durable.snapshot.StoreInstaller;
-import dev.etcdj.server.membership.MemberReplacedException;
-import dev.etcdj.server.statemachine.apply.ApplyLoop;
-import dev.etcdj.server.statemachine.apply.ApplyTask;
-import dev.etcdj.server.statemachine.apply.SnapshotInstaller;
-import dev.etcdj.server.statemachine.state.ClusterMembership;
-import dev.etcdj.server.statemachine.state.LeaseStore;
-import dev.etcdj.server.statemachine.wire.RaftpbConfChangeCodec;
-import dev.etcdj.server.statemachine.wire.ResponseHeaders;
-import dev.etcdj.wal.WalWriter;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
-import java.util.function.IntUnaryOperator;
 import java.util.function.LongSupplier;
 
-/// A member without ports and threads: Raft, the WAL, the state machine and the periodic tasks.
+/// A member without ports and threads: a [Node], with admission, health and the cluster's checks.
 ///
 /// The owner drives the [#agents] and then calls [#start]. To shut down, it calls [#stop], stops
 /// driving the agents, and calls [#close].
@@ -72,49 +62,26 @@ public final class MemberCore implements AutoCloseable {
   private static final long REPLACED_EXIT_NANOS = 1_000_000_000L;
 
   private final ServerConfig config;
-  private final Limits limits;
   private final MemberStorage storage;
-  private final Wakeups wakeups;
-  private final Seams seams;
+  private final Wakeup watermarksWakeup = new Wakeup();
+  private final Node node;
+  private final Node.Dependencies dependencies;
   private final CoreListener listener;
-  private final long tickNanos;
-  private final long electionNanos;
 
   /// Last of the entries by which `--force-new-cluster` has removed the others, else 0.
   private final long forcedIndex;
 
-  private final WatchHub watches;
-  private final CoreDirectory directory;
-  private final WalWriter walWriter;
-  private final CoreRaftEvents events;
   private final RaftLoop raft;
   private final StateMachine machine;
   private volatile Runnable afterInstall = () -> {};
   private final ClusterWatchBacklog watchBacklog;
   private final Admission admission;
   private final MemberHealth health;
-  private final LeaseTasks leaseTasks;
   private final EffectCheck effects;
   private final RollbackCheck rollbacks;
   private final IndexShares indexShares;
   private final ReplicaAlarm alarm;
   private final ReplicaLag lag;
-
-  /// What a core takes from outside instead of from the JVM.
-  ///
-  /// @param nanoClock monotonic
-  /// @param randomInt a number from 0 to below its argument
-  /// @param peers sends to other members, who are told of it through [#start]
-  /// @param calls what is asked of other members beside raft
-  public record Seams(
-      LongSupplier nanoClock,
-      IntUnaryOperator randomInt,
-      TraceSink trace,
-      PeerTransport peers,
-      PeerCalls calls) {}
-
-  /// An agent and what wakes it.
-  public record Driven(Agent agent, Wakeup wakeup) {}
 
   /// @param storage its backend wakes `wakeups.backend()`
   public MemberCore(
@@ -122,47 +89,32 @@ public final class MemberCore implements AutoCloseable {
       Limits limits,
       MemberStorage storage,
       Wakeups wakeups,
-      Seams seams,
+      Node.Dependencies dependencies,
       CoreListener listener) {
     this.config = config;
-    this.limits = limits;
     this.storage = storage;
-    this.wakeups = wakeups;
-    this.seams = seams;
+    this.dependencies = dependencies;
     this.listener = listener;
-    this.electionNanos = config.timing().electionNanos();
-    this.tickNanos = config.timing().heartbeatNanos();
     this.forcedIndex = config.cluster().forceNew() ? storage.log().memory().lastIndex() : 0;
     long self = storage.log().metadata().nodeId();
-    LongSupplier clock = seams.nanoClock();
+    LongSupplier clock = dependencies.nanoClock();
 
-    this.watches = new WatchHub(watchOptions(), clock, seams.randomInt(), wakeups.watch());
-    this.directory = new CoreDirectory(seams.peers(), this::membership, this::health, listener);
     SlowSyncs syncs =
         new SlowSyncs(
             config.timing().leaderFsyncLimitNanos(), listener.walMetrics(), clock.getAsLong());
-    this.walWriter =
-        new WalWriter(
-            storage.log().wal(), limits.queues().wal(), wakeups.wal(), syncs, listener::failed);
-    this.events = new CoreRaftEvents(seams.trace(), this::machine, this::leaseTasks, this::health);
-    this.raft = raftLoop(self);
-    this.machine =
-        new StateMachine(
-            config,
-            limits,
-            new StateMachine.Identity(
-                self, storage.log().metadata().clusterId(), seams.randomInt()),
-            new StateMachine.Storage(
-                storage.backend(),
-                DataDir.of(config.storage()).db(),
-                this::openKv,
-                state -> announcing(new StoreInstaller(storage.install(), state, watches)),
-                new DiskOfLog(storage.log().wal().preparer(), wakeups.segments())),
-            new StateMachine.Others(raft, directory, seams.peers()::activeSince),
-            new StateMachine.Drive(clock, wakeups.apply(), wakeups.timers()),
+    this.node =
+        new Node(
+            NodeSettings.of(config),
+            limits.node(),
+            nodeStorage(),
+            wakeups,
+            dependencies,
+            syncs,
+            new HealthOfPeers(),
             listener);
-    watches.attach(machine.state().kv());
-    this.watchBacklog = new ClusterWatchBacklog(membership(), seams.calls(), clock);
+    this.raft = node.raft();
+    this.machine = node.machine();
+    this.watchBacklog = new ClusterWatchBacklog(membership(), dependencies.calls(), clock);
     var stores = machine.state();
     limits
         .admission()
@@ -173,10 +125,12 @@ public final class MemberCore implements AutoCloseable {
             limits.admission(),
             config.features().has(Feature.PRIORITY_REQUEST),
             new Admission.Load(
-                machine.proposer()::applyNanosPerEntry, watches::revision, watchBacklog::report),
+                machine.proposer()::applyNanosPerEntry,
+                node.watches()::revision,
+                watchBacklog::report),
             new Admission.Clock(clock, machine.timers()::after));
     int priority = config.timing().leaderPriority();
-    MemberCalls calls = new MemberCalls(membership(), seams.calls());
+    MemberCalls calls = new MemberCalls(membership(), dependencies.calls());
     this.health =
         new MemberHealth(
             new LocalFaults(
@@ -184,8 +138,8 @@ public final class MemberCore implements AutoCloseable {
                 raft,
                 syncs,
                 machine.applier()::appliedIndex,
-                applyLoop()::isInstalling,
-                electionNanos,
+                machine.applyLoop()::isInstalling,
+                config.timing().electionNanos(),
                 clock),
             new MemberHealth.Self(
                 priority,
@@ -193,7 +147,7 @@ public final class MemberCore implements AutoCloseable {
                 () -> stores.alarms().isActive(self, AlarmType.CORRUPT)),
             raft,
             calls,
-            seams.peers()::activeSince,
+            dependencies.peers()::activeSince,
             clock);
     health.afterEachCheck(new DiskHandOver(health, raft, clock)::look);
     health.afterEachCheck(
@@ -203,16 +157,14 @@ public final class MemberCore implements AutoCloseable {
     this.lag = new ReplicaLag(membership(), machine.reads(), clock);
     this.alarm = new ReplicaAlarm(calls, new CorruptAlarm(machine.proposer()));
 
-    // What only a leader does, or a member that lives.
-    this.leaseTasks = new LeaseTasks(config, raft, machine, seams.calls(), health.peers(), clock);
     this.effects =
         new EffectCheck(
-            applyLoop(),
+            machine.applyLoop(),
             machine.applier().effects(),
             raft,
             membership(),
             machine.state().alarms(),
-            seams.calls(),
+            dependencies.calls(),
             clock,
             alarm);
     this.rollbacks =
@@ -222,153 +174,80 @@ public final class MemberCore implements AutoCloseable {
             config.cluster().forceNew() ? Long.MAX_VALUE : storage.log().memory().lastIndex(),
             machine.applier()::appliedIndex,
             storage.watermarks(),
-            wakeups.watermarks(),
-            seams.calls(),
+            watermarksWakeup,
+            dependencies.calls(),
             clock);
     this.indexShares = new IndexShares(machine.space().index(), membership(), health.peers());
   }
 
-  private WatchHub.Options watchOptions() {
-    return new WatchHub.Options(
-        limits.watch().cacheBytes(),
-        limits.watch().ringRevisions(),
-        config.limits().maxRequestBytes() + (512 << 10),
-        config.timing().watchProgressNotifyNanos(),
-        1_000,
-        limits.watch().largeRevisionBytes(),
-        limits.watch().maxWholeBytes());
-  }
-
-  private KvStore openKv(LeaseStore leases) {
-    return KvStore.open(
+  private NodeStorage nodeStorage() {
+    MemberLog log = storage.log();
+    return new NodeStorage(
+        log.metadata().nodeId(),
+        log.metadata().clusterId(),
+        new NodeStorage.Log(
+            log.wal(),
+            log.memory(),
+            log.applied(),
+            log.compactedIndex(),
+            log.appliedChanges(),
+            storage.bootstrap() != null),
         storage.backend(),
-        leases,
-        listener.events(watches),
-        new KvStore.Options(
-            config.compaction().batchLimit(),
-            config.compaction().sleepNanos(),
-            seams.nanoClock(),
-            wakeups.compaction(),
-            listener.storeMetrics(),
-            limits.index().mostBytes(),
-            limits.requests().resultBytes()));
+        DataDir.of(config.storage()).db(),
+        this::snapshotInstaller,
+        storage.install()::removeOutdated);
   }
 
-  private RaftLoop raftLoop(long self) {
-    MemberLog opened = storage.log();
-    Limits.Log logLimits = limits.raft().log();
-    WalLog log =
-        new WalLog(
-            opened.memory(),
-            opened.wal().reader(),
-            opened.compactedIndex(),
-            opened.applied(),
-            Math.min(limits.raft().messageBytes(), logLimits.memoryBytes() / 4));
-    RawNode node = new RawNode(raftConfig(self, log));
-    ReadyPump pump =
-        new ReadyPump(self, log, walWriter::submit, walWriter::flush, this::apply, seams.peers());
-    StoreCheckpoint checkpointer =
-        new StoreCheckpoint(
-            this::applyLoop,
-            storage.backend(),
-            storage.install(),
-            this::membership,
-            listener,
-            seams.nanoClock());
-    LogCompactor logCompactor =
-        new LogCompactor(
-            node,
-            log,
-            new LogCompactor.Storage(
-                checkpointer,
-                storage.backend()::sizeInUseBytes,
-                walWriter::release,
-                walWriter::retain),
-            new LogCompactor.Limits(
-                config.storage().snapshotCount(),
-                logLimits.checkpointBytes(),
-                config.storage().snapshotCatchupEntries(),
-                logLimits.compactionInterval(),
-                logLimits.memoryBytes()),
-            opened.appliedChanges());
-    return new RaftLoop(
-        node,
-        pump,
-        logCompactor,
-        events,
-        new RaftLoop.Ticks(seams.nanoClock(), tickNanos, config.timing().electionTicks()),
-        wakeups.raft(),
-        wakeups.raft()::invoke,
-        new RaftLoop.Capacity(limits.queues().raft(), limits.queues().proposalBytes()));
+  private SnapshotInstaller snapshotInstaller(ReplicatedState state, WatchHub watches) {
+    StoreInstaller installer = new StoreInstaller(storage.install(), state, watches);
+    return snapshot -> {
+      boolean installed = installer.install(snapshot);
+      afterInstall.run();
+      return installed;
+    };
   }
 
-  private RaftConfig raftConfig(long self, WalLog log) {
-    boolean breaksTies = config.timing().leaderPriority() == MemberHealth.TIE_BREAKER;
-    return RaftConfig.builder(self, log, new RaftpbConfChangeCodec(), seams.randomInt())
-        .applied(storage.log().applied())
-        .trace(seams.trace())
-        .timing(config.timing().electionTicks(), 1)
-        .maxSizePerMessage(limits.raft().messageBytes())
-        .maxInflight(limits.raft().inflightMessages(), limits.raft().inflightBytes())
-        .preVote(config.timing().preVote())
-        .candidacy(
-            new RaftConfig.Candidacy(
-                config.cluster().replica(), id -> breaksTies && health().isPreferred(id)))
-        .lease(ReadLeases.of(config.timing(), seams.nanoClock(), storage.bootstrap() != null))
-        .build();
+  /// Health is computed from the node's state, and the node asks for it only once it runs.
+  private final class HealthOfPeers implements PeerHealth {
+    @Override
+    public boolean canServe(long id) {
+      return health.canServe(id);
+    }
+
+    @Override
+    public boolean isPreferred(long id, long match) {
+      return health.isPreferred(id, match);
+    }
+
+    @Override
+    public boolean yieldsTo(long id) {
+      return config.timing().leaderPriority() == MemberHealth.TIE_BREAKER && health.isPreferred(id);
+    }
+
+    @Override
+    public boolean allAcceptCheckpoints() {
+      return health.peers().allAcceptCheckpoints();
+    }
+
+    @Override
+    public void onMemberChanged(long id) {
+      health.memberChanged(id);
+    }
   }
 
-  private boolean apply(ApplyTask task) {
-    return applyLoop().offer(task);
-  }
-
-  /// Everything that has to be driven, in the order in which it is to be started.
-  public List<Driven> agents() {
-    var preparer = storage.log().wal().preparer();
-    preparer.wakeWith(wakeups.segments());
-    var reader = storage.log().wal().reader();
-    reader.wakeWith(wakeups.walRead());
-    return List.of(
-        new Driven(
-            new FunctionAgent(
-                "backend",
-                listener.commits(storage.backend()::doWork),
-                storage.backend()::nanosUntilDue),
-            wakeups.backend()),
-        new Driven(
-            new FunctionAgent(
-                "compaction",
-                () -> machine.state().kv().doWork(),
-                () -> machine.state().kv().nanosUntilDue()),
-            wakeups.compaction()),
-        new Driven(
-            new FunctionAgent("watch-sync", watches::doWork, watches::nanosUntilDue),
-            wakeups.watch()),
-        new Driven(
-            new ChainedAgent(
-                new FunctionAgent("wal-sync", walWriter::doWork, MemberCore::never),
-                walWriter::isLightlyLoaded,
-                List.of(wakeups.raft(), wakeups.apply())),
-            wakeups.wal()),
-        new Driven(
-            new FunctionAgent("wal-read", reader::doWork, MemberCore::never), wakeups.walRead()),
-        new Driven(
-            new FunctionAgent("wal-segments", preparer::doWork, MemberCore::never),
-            wakeups.segments()),
-        new Driven(
-            new FunctionAgent("watermarks", this::saveMarks, MemberCore::never),
-            wakeups.watermarks()),
-        new Driven(applyLoop(), wakeups.apply()),
-        new Driven(machine.timers(), wakeups.timers()),
-        new Driven(raft, wakeups.raft()));
+  /// All agents, in the order in which they must be started.
+  public List<DrivenAgent> agents() {
+    List<DrivenAgent> agents = new ArrayList<>(node.storageAgents());
+    agents.add(
+        new DrivenAgent(
+            new FunctionAgent("watermarks", this::saveMarks, () -> Long.MAX_VALUE),
+            watermarksWakeup));
+    agents.addAll(node.loopAgents());
+    return agents;
   }
 
   private boolean saveMarks() {
     return storage.fence().save() || storage.watermarks().save();
-  }
-
-  private static long never() {
-    return Long.MAX_VALUE;
   }
 
   /// Begins to talk to the other members and tells them of this one.
@@ -377,10 +256,8 @@ public final class MemberCore implements AutoCloseable {
   ///     apply loop, must not block
   public void start(Runnable published) {
     storage.fence().onRaised(this::fenced);
-    directory.open();
-    machine.start();
+    node.start();
     machine.timers().every(Admission.SWEEP_NANOS, admission::sweep);
-    leaseTasks.start(machine.timers());
     effects.start(machine.timers());
     rollbacks.start(machine.timers(), listener::failed, this::learnerIsAhead);
     indexShares.start(machine.timers());
@@ -390,7 +267,7 @@ public final class MemberCore implements AutoCloseable {
       new FirstElection(
               raft,
               membership(),
-              seams.peers(),
+              dependencies.peers(),
               machine.applier()::appliedIndex,
               config.timing().electionTicks())
           .start(machine.timers(), storage.bootstrap());
@@ -417,7 +294,7 @@ public final class MemberCore implements AutoCloseable {
 
   /// The rest of the old cluster may still be a quorum, so the member must refuse by itself.
   private void fenced(Fence.Mark proof) {
-    wakeups.watermarks().run();
+    watermarksWakeup.run();
     if (proof.kind() == Fence.Kind.REMOVED) {
       // The request that has removed it may still wait for its response (CLUS-90).
       machine.proposer().refuseNew();
@@ -432,14 +309,6 @@ public final class MemberCore implements AutoCloseable {
   /// Takes the proof that this member was replaced or removed.
   public Fence fence() {
     return storage.fence();
-  }
-
-  private SnapshotInstaller announcing(StoreInstaller installer) {
-    return snapshot -> {
-      boolean installed = installer.install(snapshot);
-      afterInstall.run();
-      return installed;
-    };
   }
 
   /// Hands what other members have sent to raft. Any thread.
@@ -464,8 +333,8 @@ public final class MemberCore implements AutoCloseable {
   }
 
   /// Passes the path and the handler of each request that members post to each other.
-  public void addPeerRoutes(BiConsumer<String, PeerServer.Answering> routes) {
-    leaseTasks.addPeerRoutes(routes);
+  public void addPeerRoutes(BiConsumer<String, PeerCalls.Handler> routes) {
+    node.addPeerRoutes(routes);
     routes.accept(EffectCheck.PATH, effects::serve);
     routes.accept(RollbackCheck.PATH, rollbacks::serve);
     routes.accept(ReplicaAlarm.PATH, alarm.route(listener::failed));
@@ -487,8 +356,8 @@ public final class MemberCore implements AutoCloseable {
             health),
         new ServiceContext.Consensus(
             raft, machine.proposer(), machine.reads(), machine.ids(), outside.changes()),
-        leaseTasks.renewals,
-        watches,
+        node.leaseRenewals(),
+        node.watches(),
         machine.timers(),
         new ResponseHeaders(
             membership.clusterId(), membership.self(), machine.applier()::headerTerm),
@@ -519,9 +388,13 @@ public final class MemberCore implements AutoCloseable {
     return new TaskCounters(
         effects::comparedTotal,
         effects::differencesTotal,
-        events::transfers,
-        leaseTasks.expirer::expiredTotal,
+        node::transfersTotal,
+        node::expiredLeasesTotal,
         lag::nanos);
+  }
+
+  public Node node() {
+    return node;
   }
 
   /// The consensus half of the core.
@@ -545,16 +418,6 @@ public final class MemberCore implements AutoCloseable {
     health.refresh();
   }
 
-  // The next three are for parts that are built before the state machine and call it later.
-
-  private ApplyLoop applyLoop() {
-    return machine.applyLoop();
-  }
-
-  private LeaseTasks leaseTasks() {
-    return leaseTasks;
-  }
-
   private ClusterMembership membership() {
     return machine.membership();
   }
@@ -568,11 +431,8 @@ public final class MemberCore implements AutoCloseable {
   /// Makes durable what can be and lets go of the storage. Only when no agent is driven any more.
   @Override
   public void close() {
-    watches.close();
     var _ = storage.fence().save();
     var _ = storage.watermarks().save();
-    walWriter.close();
-    machine.state().kv().close();
-    storage.backend().close();
+    node.close();
   }
 }

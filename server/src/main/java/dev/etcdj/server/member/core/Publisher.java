@@ -1,14 +1,14 @@
 package dev.etcdj.server.member.core;
 
+import dev.etcdj.core.consensus.propose.Proposer;
+import dev.etcdj.core.consensus.propose.Timers;
+import dev.etcdj.core.membership.MemberIds;
+import dev.etcdj.core.statemachine.state.ApplyResult;
 import dev.etcdj.proto.etcdserverpb.InternalRaftRequest;
 import dev.etcdj.proto.membershippb.Attributes;
 import dev.etcdj.proto.membershippb.ClusterMemberAttrSetRequest;
 import dev.etcdj.server.config.ServerConfig;
 import dev.etcdj.server.config.Urls;
-import dev.etcdj.server.consensus.propose.Proposer;
-import dev.etcdj.server.consensus.propose.Timers;
-import dev.etcdj.server.membership.MemberIds;
-import dev.etcdj.server.statemachine.state.ApplyResult;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import org.slf4j.Logger;

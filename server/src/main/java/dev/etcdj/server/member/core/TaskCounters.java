@@ -1,6 +1,6 @@
 package dev.etcdj.server.member.core;
 
-import dev.etcdj.server.consensus.raftnode.TransferReason;
+import dev.etcdj.core.consensus.raftnode.TransferReason;
 import java.util.function.LongSupplier;
 import java.util.function.ToLongFunction;
 

@@ -5,7 +5,7 @@
 /// core on a thread. The simulation runs the same agents on one thread, with simulated clocks,
 /// network and disks.
 ///
-/// The core gets its clock, randomness and peers from `MemberCore.Seams`, its disk from
+/// The core gets its clock, randomness and peers from `Node.Dependencies`, its disk from
 /// `MemberStorage`, and its scheduling from [Wakeups].
 @NullMarked
 package dev.etcdj.server.member.core;

@@ -1,6 +1,9 @@
 package dev.etcdj.server.observability.audit;
 
 import com.google.protobuf.MessageLite;
+import dev.etcdj.core.statemachine.apply.AppliedEntry;
+import dev.etcdj.core.statemachine.state.ApplyResult;
+import dev.etcdj.core.statemachine.wire.RequestNames;
 import dev.etcdj.mvcc.txn.OpResult;
 import dev.etcdj.proto.etcdserverpb.AlarmRequest;
 import dev.etcdj.proto.etcdserverpb.AuthenticateRequest;
@@ -12,9 +15,6 @@ import dev.etcdj.server.api.pipeline.RequestRecord;
 import dev.etcdj.server.config.LogConfig;
 import dev.etcdj.server.observability.logging.RotatingFile;
 import dev.etcdj.server.observability.requests.ProposedRequest;
-import dev.etcdj.server.statemachine.apply.AppliedEntry;
-import dev.etcdj.server.statemachine.state.ApplyResult;
-import dev.etcdj.server.statemachine.wire.RequestNames;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.OptionalLong;

@@ -1,13 +1,13 @@
 package dev.etcdj.server.observability.history;
 
+import dev.etcdj.core.membership.Member;
+import dev.etcdj.core.membership.Membership;
 import dev.etcdj.proto.check.OwnedBy;
 import dev.etcdj.proto.etcdjpb.DescribeResponse;
 import dev.etcdj.proto.etcdjpb.HistoryReading;
 import dev.etcdj.proto.etcdjpb.QuotasRequest;
 import dev.etcdj.proto.etcdserverpb.StatusResponse;
 import dev.etcdj.server.api.service.inspect.InspectOperations;
-import dev.etcdj.server.membership.Member;
-import dev.etcdj.server.membership.Membership;
 import dev.etcdj.server.observability.metrics.Metrics;
 import java.util.Comparator;
 import java.util.LinkedHashMap;

@@ -1,5 +1,6 @@
 package dev.etcdj.server.observability.history;
 
+import dev.etcdj.core.refusal.RefusalReason;
 import dev.etcdj.mvcc.StoreUsage;
 import dev.etcdj.proto.check.OwnedBy;
 import dev.etcdj.proto.etcdjpb.BackupResponse;
@@ -14,7 +15,6 @@ import dev.etcdj.proto.etcdjpb.TopRequest.Order;
 import dev.etcdj.proto.etcdjpb.TopResponse;
 import dev.etcdj.proto.etcdjpb.WatchStreamInfo;
 import dev.etcdj.proto.etcdjpb.WatchStreamsRequest;
-import dev.etcdj.server.admission.RefusalReason;
 import dev.etcdj.server.admission.quota.PrefixQuotas;
 import dev.etcdj.server.api.service.inspect.InspectOperations;
 import dev.etcdj.server.observability.metrics.Metrics;

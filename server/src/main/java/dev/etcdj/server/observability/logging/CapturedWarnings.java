@@ -12,7 +12,7 @@ import org.slf4j.LoggerFactory;
 /// Until it is closed, the server's warnings on the creating thread go to a listener as text, and
 /// the server logs nothing.
 public final class CapturedWarnings implements AutoCloseable {
-  private final Logger server = (Logger) LoggerFactory.getLogger("dev.etcdj.server");
+  private final Logger server = (Logger) LoggerFactory.getLogger("dev.etcdj");
   private final @Nullable Level level = server.getLevel();
   private final AppenderBase<ILoggingEvent> appender;
 

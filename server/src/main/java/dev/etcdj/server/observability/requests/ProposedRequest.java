@@ -3,8 +3,8 @@ package dev.etcdj.server.observability.requests;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.MessageLite;
+import dev.etcdj.core.statemachine.apply.AppliedEntry;
 import dev.etcdj.proto.etcdserverpb.InternalRaftRequest;
-import dev.etcdj.server.statemachine.apply.AppliedEntry;
 import org.jspecify.annotations.Nullable;
 
 /// The request within a Raft entry. Parsing it takes time, so this is for rare entries.

@@ -1,11 +1,11 @@
 package dev.etcdj.server.observability.slowlog;
 
+import dev.etcdj.core.statemachine.apply.AppliedEntry;
+import dev.etcdj.core.statemachine.wire.RequestNames;
 import dev.etcdj.proto.etcdjpb.RequestStage;
 import dev.etcdj.proto.etcdjpb.SlowRequest;
 import dev.etcdj.server.observability.requests.ProposedRequest;
 import dev.etcdj.server.observability.requests.RequestText;
-import dev.etcdj.server.statemachine.apply.AppliedEntry;
-import dev.etcdj.server.statemachine.wire.RequestNames;
 import java.math.BigDecimal;
 import java.time.Instant;
 import java.util.Collections;

@@ -1,7 +1,7 @@
 package dev.etcdj.server.observability.tracing;
 
+import dev.etcdj.core.statemachine.apply.ApplyListener;
 import dev.etcdj.server.config.TracingConfig;
-import dev.etcdj.server.statemachine.apply.ApplyListener;
 import io.grpc.Metadata;
 import io.grpc.ServerStreamTracer;
 import io.opentelemetry.api.common.Attributes;

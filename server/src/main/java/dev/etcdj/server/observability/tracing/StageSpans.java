@@ -1,11 +1,11 @@
 package dev.etcdj.server.observability.tracing;
 
+import dev.etcdj.core.statemachine.apply.AppliedEntry;
+import dev.etcdj.core.statemachine.apply.ApplyListener;
+import dev.etcdj.core.statemachine.apply.EntryTimes;
+import dev.etcdj.core.statemachine.apply.LocalProposals;
 import dev.etcdj.server.api.grpc.ContextCall;
 import dev.etcdj.server.api.pipeline.UnaryLifecycle;
-import dev.etcdj.server.statemachine.apply.AppliedEntry;
-import dev.etcdj.server.statemachine.apply.ApplyListener;
-import dev.etcdj.server.statemachine.apply.EntryTimes;
-import dev.etcdj.server.statemachine.apply.LocalProposals;
 import io.opentelemetry.api.trace.Span;
 import io.opentelemetry.api.trace.Tracer;
 import io.opentelemetry.context.Context;

@@ -1,10 +1,10 @@
 package dev.etcdj.server.observability.traffic;
 
+import dev.etcdj.core.statemachine.state.LeaseStore;
 import dev.etcdj.proto.etcdjpb.LeaseHolder;
 import dev.etcdj.proto.etcdjpb.LeaseHoldersRequest;
 import dev.etcdj.proto.etcdjpb.LeaseHoldersResponse;
 import dev.etcdj.server.observability.requests.RequestedRange;
-import dev.etcdj.server.statemachine.state.LeaseStore;
 
 /// Builds the response of `Inspect.LeaseHolders`.
 public final class LeaseHolders {

@@ -5,10 +5,10 @@ import static java.util.concurrent.TimeUnit.NANOSECONDS;
 import static java.util.concurrent.TimeUnit.SECONDS;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import dev.etcdj.core.consensus.raftnode.RaftView;
 import dev.etcdj.proto.check.OwnedBy;
 import dev.etcdj.proto.etcdjpb.RevisionSpan;
 import dev.etcdj.proto.etcdjpb.RevisionTimesResponse;
-import dev.etcdj.server.consensus.raftnode.RaftView;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;

@@ -10,6 +10,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.MessageLite;
+import dev.etcdj.core.statemachine.wire.Commands;
 import dev.etcdj.mvcc.KvStore;
 import dev.etcdj.mvcc.WriteTxn;
 import dev.etcdj.mvcc.backend.BackendOptions;
@@ -26,7 +27,6 @@ import dev.etcdj.server.admission.quota.PrefixQuotas.Use;
 import dev.etcdj.server.config.flags.QuotaFile.Limit;
 import dev.etcdj.server.config.flags.QuotaFile.Resource;
 import dev.etcdj.server.durable.OfflineKeys;
-import dev.etcdj.server.statemachine.wire.Commands;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 

@@ -5,10 +5,10 @@ import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
+import dev.etcdj.core.statemachine.auth.AuthInfo;
+import dev.etcdj.core.statemachine.state.ApplyResult;
 import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.server.config.ServerConfig;
-import dev.etcdj.server.statemachine.auth.AuthInfo;
-import dev.etcdj.server.statemachine.state.ApplyResult;
 import dev.etcdj.server.transport.keys.PemKeysTest;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;

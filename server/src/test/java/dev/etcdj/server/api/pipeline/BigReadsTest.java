@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedOutputStream;
+import dev.etcdj.core.statemachine.wire.PagedReplies;
 import dev.etcdj.mvcc.txn.RangeQuery;
 import dev.etcdj.proto.etcdserverpb.RangeRequest;
 import dev.etcdj.proto.status.RpcError;
@@ -13,7 +14,6 @@ import dev.etcdj.server.admission.Flow;
 import dev.etcdj.server.admission.MemoryQueue;
 import dev.etcdj.server.admission.memory.MemoryPool;
 import dev.etcdj.server.integration.TestMember;
-import dev.etcdj.server.statemachine.wire.PagedReplies;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;

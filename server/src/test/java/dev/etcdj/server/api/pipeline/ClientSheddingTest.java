@@ -7,6 +7,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.MessageLite;
+import dev.etcdj.core.membership.Member;
+import dev.etcdj.core.statemachine.apply.Machine;
 import dev.etcdj.proto.etcdserverpb.AlarmRequest;
 import dev.etcdj.proto.etcdserverpb.DowngradeRequest;
 import dev.etcdj.proto.etcdserverpb.InternalRaftRequest;
@@ -19,8 +21,7 @@ import dev.etcdj.proto.v3lockpb.LockRequest;
 import dev.etcdj.raft.log.EntryType;
 import dev.etcdj.server.api.service.maintenance.StatusReporter;
 import dev.etcdj.server.cluster.health.MemberHealth;
-import dev.etcdj.server.membership.Member;
-import dev.etcdj.server.statemachine.apply.Machine;
+import dev.etcdj.server.cluster.reconfig.ChangesFixture;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -58,7 +59,9 @@ class ClientSheddingTest {
   }
 
   private void addHealthyVoter() {
-    member.machine.memberChanges().add(List.of("http://other:2380"), false, _ -> {});
+    new ChangesFixture(member.machine)
+        .memberChanges()
+        .add(List.of("http://other:2380"), false, _ -> {});
     member.machine.run();
     member.machine.connections = _ -> 1;
     member.machine.advance(MemberHealth.PERIOD_NANOS);
@@ -225,7 +228,9 @@ class ClientSheddingTest {
   @Test
   void aFullIndexShedsUntilTheOtherVotersHaveToldTheirShares() {
     addHealthyVoter();
-    member.machine.memberChanges(false).add(List.of("http://third:2380"), false, _ -> {});
+    new ChangesFixture(member.machine)
+        .memberChanges(false)
+        .add(List.of("http://third:2380"), false, _ -> {});
     member.machine.run();
     for (int i = 0; i < Machine.INDEX_BYTES >> 20; i++) {
       ByteString key = ByteString.copyFromUtf8(i + "k".repeat(1_000_000));

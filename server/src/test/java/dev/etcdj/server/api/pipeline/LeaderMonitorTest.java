@@ -2,9 +2,9 @@ package dev.etcdj.server.api.pipeline;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import dev.etcdj.core.consensus.propose.Timers;
+import dev.etcdj.core.statemachine.apply.ScriptedRaft;
 import dev.etcdj.proto.etcdserverpb.RangeRequest;
-import dev.etcdj.server.consensus.propose.Timers;
-import dev.etcdj.server.statemachine.apply.ScriptedRaft;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;

@@ -1,6 +1,18 @@
 package dev.etcdj.server.api.pipeline;
 
 import com.google.protobuf.ByteString;
+import dev.etcdj.core.consensus.peer.MemberCalls;
+import dev.etcdj.core.consensus.peer.PeerCalls;
+import dev.etcdj.core.consensus.read.CommittedWait;
+import dev.etcdj.core.lease.LeadershipCheck;
+import dev.etcdj.core.lease.LeaseRenewals;
+import dev.etcdj.core.lease.LocalLeader;
+import dev.etcdj.core.login.Credentials;
+import dev.etcdj.core.statemachine.apply.Machine;
+import dev.etcdj.core.statemachine.apply.ScriptedRaft;
+import dev.etcdj.core.statemachine.auth.AuthInfo;
+import dev.etcdj.core.statemachine.wire.RaftpbConfChangeCodec;
+import dev.etcdj.core.statemachine.wire.ResponseHeaders;
 import dev.etcdj.mvcc.backend.BackendOptions;
 import dev.etcdj.mvcc.backend.MemoryBackend;
 import dev.etcdj.mvcc.watch.WatchHub;
@@ -16,25 +28,15 @@ import dev.etcdj.raft.log.EntryType;
 import dev.etcdj.server.admission.Admission;
 import dev.etcdj.server.admission.memory.MemoryPool;
 import dev.etcdj.server.admission.memory.SizeLimits;
-import dev.etcdj.server.api.login.Credentials;
+import dev.etcdj.server.api.login.Logins;
 import dev.etcdj.server.api.login.TokenOptions;
 import dev.etcdj.server.api.service.Services;
 import dev.etcdj.server.api.service.auth.TokenAuthenticator;
 import dev.etcdj.server.api.service.maintenance.StatusReporter;
 import dev.etcdj.server.cluster.health.HealthCluster;
 import dev.etcdj.server.cluster.health.MemberHealth;
-import dev.etcdj.server.cluster.lease.LeadershipCheck;
-import dev.etcdj.server.cluster.lease.LeaseRenewals;
-import dev.etcdj.server.cluster.lease.LocalLeader;
-import dev.etcdj.server.consensus.peer.MemberCalls;
-import dev.etcdj.server.consensus.peer.PeerCalls;
-import dev.etcdj.server.consensus.read.CommittedWait;
-import dev.etcdj.server.statemachine.apply.Machine;
-import dev.etcdj.server.statemachine.apply.ScriptedRaft;
-import dev.etcdj.server.statemachine.auth.AuthInfo;
-import dev.etcdj.server.statemachine.space.Defragmentation;
-import dev.etcdj.server.statemachine.wire.RaftpbConfChangeCodec;
-import dev.etcdj.server.statemachine.wire.ResponseHeaders;
+import dev.etcdj.server.cluster.reconfig.ChangesFixture;
+import dev.etcdj.server.durable.defrag.Defragmentation;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.List;
@@ -108,7 +110,11 @@ public final class ServiceFixture {
                     Defragmentation.Listener.NONE),
                 health),
             new ServiceContext.Consensus(
-                raft, machine.proposer, machine.reads, machine.ids, machine.memberChanges()),
+                raft,
+                machine.proposer,
+                machine.reads,
+                machine.ids,
+                new ChangesFixture(machine).memberChanges()),
             new LeaseRenewals(
                 new LeaseRenewals.Limits(7 * Machine.SECOND, Machine.SECOND),
                 new LocalLeader(
@@ -132,12 +138,12 @@ public final class ServiceFixture {
             () -> CompletableFuture.failedFuture(new IllegalStateException("no files here")),
             WatchTimes.NONE);
     credentials =
-        Credentials.of(
+        Logins.credentials(
             new TokenOptions.Simple(300 * Machine.SECOND),
             4,
             machine.state.auth(),
             machine.timers,
-            new Credentials.Seams(
+            new Logins.Dependencies(
                 machine.nanos::get,
                 () -> Instant.ofEpochSecond(0, machine.nanos.get()),
                 new Random(1)::nextBytes,

@@ -4,10 +4,10 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 
 import com.google.protobuf.MessageLite;
+import dev.etcdj.core.statemachine.auth.Permission;
 import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.server.api.pipeline.Operation;
 import dev.etcdj.server.api.pipeline.ServiceFixture;
-import dev.etcdj.server.statemachine.auth.Permission;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -121,7 +121,7 @@ class AccessRulesTest {
         .state
         .auth()
         .current()
-        .refusal(dev.etcdj.server.statemachine.auth.AuthInfo.NONE, needed, member.machine.leases);
+        .refusal(dev.etcdj.core.statemachine.auth.AuthInfo.NONE, needed, member.machine.leases);
   }
 
   private static String text(EtcdException refusal) {

@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.etcdj.core.membership.Member;
 import dev.etcdj.proto.x509.SingleKeyManager;
 import dev.etcdj.server.backup.archive.Backup;
 import dev.etcdj.server.backup.archive.BackupPoint;
@@ -17,7 +18,6 @@ import dev.etcdj.server.backup.store.MockBucket.Refusal;
 import dev.etcdj.server.config.BackupConfig;
 import dev.etcdj.server.config.ServerConfig;
 import dev.etcdj.server.durable.InitialCluster;
-import dev.etcdj.server.membership.Member;
 import dev.etcdj.testkit.TestAuthority;
 import java.io.BufferedReader;
 import java.io.ByteArrayInputStream;

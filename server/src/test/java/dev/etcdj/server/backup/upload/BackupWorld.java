@@ -3,6 +3,7 @@ package dev.etcdj.server.backup.upload;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.etcdj.core.consensus.raftnode.RaftView;
 import dev.etcdj.raft.Role;
 import dev.etcdj.raft.log.Bytes;
 import dev.etcdj.raft.log.ConfState;
@@ -19,7 +20,6 @@ import dev.etcdj.server.backup.archive.SnapshotManifest;
 import dev.etcdj.server.backup.archive.StateHash;
 import dev.etcdj.server.backup.archive.TimelineClaim;
 import dev.etcdj.server.backup.store.ObjectStore;
-import dev.etcdj.server.consensus.raftnode.RaftView;
 import dev.etcdj.server.durable.snapshot.SnapshotSource;
 import java.io.IOException;
 import java.io.OutputStream;

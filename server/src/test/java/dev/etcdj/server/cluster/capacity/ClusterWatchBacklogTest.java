@@ -3,11 +3,10 @@ package dev.etcdj.server.cluster.capacity;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import com.google.protobuf.ByteString;
+import dev.etcdj.core.consensus.peer.PeerCalls;
+import dev.etcdj.core.membership.Member;
+import dev.etcdj.core.membership.Membership;
 import dev.etcdj.server.admission.Backlog;
-import dev.etcdj.server.consensus.peer.PeerCalls;
-import dev.etcdj.server.consensus.peer.PeerServer;
-import dev.etcdj.server.membership.Member;
-import dev.etcdj.server.membership.Membership;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.Arrays;
@@ -29,7 +28,7 @@ class ClusterWatchBacklogTest {
   private record Call(String path, byte[] body, PeerCalls.Answer answer) {}
 
   private final Queue<Call> calls = new ArrayDeque<>();
-  private final Map<String, PeerServer.Answering> routes = new HashMap<>();
+  private final Map<String, PeerCalls.Handler> routes = new HashMap<>();
   private final Map<Long, List<Backlog>> received = new HashMap<>();
   private long nanos;
   private final ClusterWatchBacklog first = member(7, 1);

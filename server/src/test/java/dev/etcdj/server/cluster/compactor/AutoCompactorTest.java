@@ -2,10 +2,10 @@ package dev.etcdj.server.cluster.compactor;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import dev.etcdj.core.consensus.propose.Timers;
+import dev.etcdj.core.statemachine.state.ApplyResult;
 import dev.etcdj.proto.status.RpcError;
 import dev.etcdj.server.config.CompactionConfig.Auto;
-import dev.etcdj.server.consensus.propose.Timers;
-import dev.etcdj.server.statemachine.state.ApplyResult;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;

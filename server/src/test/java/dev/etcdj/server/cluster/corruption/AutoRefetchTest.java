@@ -4,12 +4,12 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.etcdj.core.statemachine.apply.Machine;
+import dev.etcdj.core.statemachine.apply.ScriptedRaft;
+import dev.etcdj.core.statemachine.wire.RaftpbConfChangeCodec;
 import dev.etcdj.raft.confchange.ConfChange;
 import dev.etcdj.raft.log.Bytes;
 import dev.etcdj.raft.log.EntryType;
-import dev.etcdj.server.statemachine.apply.Machine;
-import dev.etcdj.server.statemachine.apply.ScriptedRaft;
-import dev.etcdj.server.statemachine.wire.RaftpbConfChangeCodec;
 import java.util.HashSet;
 import java.util.Set;
 import org.junit.jupiter.api.BeforeEach;

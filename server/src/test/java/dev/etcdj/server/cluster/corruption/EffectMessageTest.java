@@ -2,9 +2,9 @@ package dev.etcdj.server.cluster.corruption;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import dev.etcdj.core.statemachine.apply.Machine;
+import dev.etcdj.core.statemachine.state.EffectSums;
 import dev.etcdj.mvcc.backend.MemoryBackend;
-import dev.etcdj.server.statemachine.apply.Machine;
-import dev.etcdj.server.statemachine.state.EffectSums;
 import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;

@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.etcdj.server.membership.Member;
+import dev.etcdj.core.membership.Member;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.LongStream;

@@ -4,11 +4,11 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.etcdj.server.consensus.peer.PeerCalls;
-import dev.etcdj.server.consensus.propose.Timers;
+import dev.etcdj.core.consensus.peer.PeerCalls;
+import dev.etcdj.core.consensus.propose.Timers;
+import dev.etcdj.core.membership.FixedMembership;
+import dev.etcdj.core.membership.Member;
 import dev.etcdj.server.durable.Watermarks;
-import dev.etcdj.server.membership.FixedMembership;
-import dev.etcdj.server.membership.Member;
 import dev.etcdj.wal.io.MemoryFileStore;
 import java.nio.file.Path;
 import java.util.ArrayList;

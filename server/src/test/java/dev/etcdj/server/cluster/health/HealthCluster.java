@@ -1,20 +1,19 @@
 package dev.etcdj.server.cluster.health;
 
-import static dev.etcdj.server.statemachine.apply.Machine.SECOND;
+import static dev.etcdj.core.statemachine.apply.Machine.SECOND;
 
 import com.google.common.reflect.Reflection;
+import dev.etcdj.core.consensus.peer.MemberCalls;
+import dev.etcdj.core.consensus.peer.PeerCalls;
+import dev.etcdj.core.membership.FixedMembership;
+import dev.etcdj.core.membership.Member;
+import dev.etcdj.core.statemachine.apply.Machine;
+import dev.etcdj.core.statemachine.apply.ScriptedRaft;
 import dev.etcdj.mvcc.backend.Backend;
 import dev.etcdj.mvcc.backend.BackendOptions;
 import dev.etcdj.mvcc.backend.Bucket;
 import dev.etcdj.mvcc.backend.MemoryBackend;
 import dev.etcdj.mvcc.backend.WriteBatch;
-import dev.etcdj.server.consensus.peer.MemberCalls;
-import dev.etcdj.server.consensus.peer.PeerCalls;
-import dev.etcdj.server.consensus.peer.PeerServer;
-import dev.etcdj.server.membership.FixedMembership;
-import dev.etcdj.server.membership.Member;
-import dev.etcdj.server.statemachine.apply.Machine;
-import dev.etcdj.server.statemachine.apply.ScriptedRaft;
 import dev.etcdj.wal.WalWriter;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -90,7 +89,7 @@ public final class HealthCluster {
     public boolean stalled;
     public boolean corrupt;
     public long rowsWritten;
-    private final Map<String, PeerServer.Answering> routes = new HashMap<>();
+    private final Map<String, PeerCalls.Handler> routes = new HashMap<>();
 
     Node(int id, int priority) {
       this.id = id;

@@ -1,6 +1,6 @@
 package dev.etcdj.server.cluster.health;
 
-import static dev.etcdj.server.statemachine.apply.Machine.SECOND;
+import static dev.etcdj.core.statemachine.apply.Machine.SECOND;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;

@@ -1,15 +1,15 @@
 package dev.etcdj.server.cluster.health;
 
+import static dev.etcdj.core.statemachine.apply.Machine.SECOND;
 import static dev.etcdj.server.cluster.health.HealthCluster.CLUSTER;
-import static dev.etcdj.server.statemachine.apply.Machine.SECOND;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.etcdj.core.statemachine.apply.Machine;
 import dev.etcdj.server.cluster.health.HealthCluster.Node;
 import dev.etcdj.server.cluster.health.HealthCluster.Program;
-import dev.etcdj.server.statemachine.apply.Machine;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import org.junit.jupiter.api.Test;

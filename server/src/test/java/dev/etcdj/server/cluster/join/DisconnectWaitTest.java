@@ -2,7 +2,7 @@ package dev.etcdj.server.cluster.join;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import dev.etcdj.server.consensus.propose.Timers;
+import dev.etcdj.core.consensus.propose.Timers;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;

@@ -1,14 +1,14 @@
 package dev.etcdj.server.cluster.leadership;
 
-import static dev.etcdj.server.statemachine.apply.Machine.SECOND;
+import static dev.etcdj.core.statemachine.apply.Machine.SECOND;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.etcdj.core.consensus.raftnode.TransferReason;
+import dev.etcdj.core.statemachine.apply.ScriptedRaft;
 import dev.etcdj.server.cluster.health.HealthCluster;
 import dev.etcdj.server.cluster.health.HealthCluster.Node;
 import dev.etcdj.server.cluster.health.HealthCluster.Program;
-import dev.etcdj.server.consensus.raftnode.TransferReason;
-import dev.etcdj.server.statemachine.apply.ScriptedRaft;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;

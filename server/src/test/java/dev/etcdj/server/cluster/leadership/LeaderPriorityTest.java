@@ -2,12 +2,12 @@ package dev.etcdj.server.cluster.leadership;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import dev.etcdj.core.consensus.raftnode.TransferReason;
+import dev.etcdj.core.statemachine.apply.Machine;
+import dev.etcdj.core.statemachine.apply.ScriptedRaft;
 import dev.etcdj.server.cluster.health.HealthCluster;
 import dev.etcdj.server.cluster.health.HealthCluster.Node;
 import dev.etcdj.server.cluster.health.HealthCluster.Program;
-import dev.etcdj.server.consensus.raftnode.TransferReason;
-import dev.etcdj.server.statemachine.apply.Machine;
-import dev.etcdj.server.statemachine.apply.ScriptedRaft;
 import org.junit.jupiter.api.Test;
 
 /// Guarantee: leadership goes to the voter with the highest `--leader-priority`, and only if that

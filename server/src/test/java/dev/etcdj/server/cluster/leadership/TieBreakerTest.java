@@ -2,9 +2,9 @@ package dev.etcdj.server.cluster.leadership;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import dev.etcdj.core.statemachine.apply.ScriptedRaft;
 import dev.etcdj.server.cluster.health.HealthCluster;
 import dev.etcdj.server.cluster.health.HealthCluster.Node;
-import dev.etcdj.server.statemachine.apply.ScriptedRaft;
 import org.junit.jupiter.api.Test;
 
 /// Guarantee: a member with priority 0 gives leadership away as soon as a better voter can take it.

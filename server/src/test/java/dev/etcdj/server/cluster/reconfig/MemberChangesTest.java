@@ -3,15 +3,15 @@ package dev.etcdj.server.cluster.reconfig;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
+import dev.etcdj.core.consensus.propose.Connections;
+import dev.etcdj.core.membership.Member;
+import dev.etcdj.core.statemachine.apply.ApplyTask;
+import dev.etcdj.core.statemachine.apply.Machine;
+import dev.etcdj.core.statemachine.apply.ScriptedRaft;
+import dev.etcdj.core.statemachine.state.ApplyResult;
 import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.proto.status.RpcError;
 import dev.etcdj.server.consensus.peer.PeerClient;
-import dev.etcdj.server.consensus.propose.Connections;
-import dev.etcdj.server.membership.Member;
-import dev.etcdj.server.statemachine.apply.ApplyTask;
-import dev.etcdj.server.statemachine.apply.Machine;
-import dev.etcdj.server.statemachine.apply.ScriptedRaft;
-import dev.etcdj.server.statemachine.state.ApplyResult;
 import io.netty.handler.codec.http.EmptyHttpHeaders;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -25,7 +25,8 @@ import org.junit.jupiter.api.Test;
 /// what the test tells it to. Source: cluster.md CLUS-2, CLUS-70, CLUS-100..103.
 class MemberChangesTest {
   private final Machine machine = new Machine().bootstrap();
-  private final MemberChanges changes = machine.memberChanges();
+  private final ChangesFixture fixture = new ChangesFixture(machine);
+  private final MemberChanges changes = fixture.memberChanges();
   private final List<ApplyResult> results = new ArrayList<>();
 
   private Member learner() {
@@ -95,7 +96,7 @@ class MemberChangesTest {
   void aLeadersRemovalIsJudgedAgainAfterTheHandOver() {
     changes.add(List.of("http://a:1", "http://b:1"), false, _ -> {});
     machine.run();
-    MemberChanges lenient = machine.memberChanges(false);
+    MemberChanges lenient = fixture.memberChanges(false);
     lenient.remove(ScriptedRaft.SELF, results::add);
     lenient.remove(0x7b97771442acae57L, _ -> {});
     machine.run();
@@ -113,7 +114,7 @@ class MemberChangesTest {
         machine.membership.members().stream()
             .filter(member -> member.id() != ScriptedRaft.SELF)
             .toList();
-    machine.memberChanges(false).remove(ScriptedRaft.SELF, results::add);
+    fixture.memberChanges(false).remove(ScriptedRaft.SELF, results::add);
     machine.run();
     assertEquals(List.of(), results);
     machine.raft.follow(others.getFirst().id(), 2);
@@ -151,7 +152,7 @@ class MemberChangesTest {
     assertEquals(
         new Member(learner.id(), "", learner.peerUrls(), List.of(), false),
         machine.membership.member(learner.id()));
-    assertEquals(4, machine.promotions.size());
+    assertEquals(4, fixture.promotions.size());
   }
 
   @Test
@@ -170,7 +171,7 @@ class MemberChangesTest {
             return id != learner;
           }
         };
-    machine.memberChanges(true, learnerIsFull).promote(learner, null, results::add);
+    fixture.memberChanges(true, learnerIsFull).promote(learner, null, results::add);
     assertEquals(RpcError.LEARNER_NOT_READY.text(), refusal());
   }
 
@@ -188,7 +189,7 @@ class MemberChangesTest {
             .id();
     List<String> asked = new ArrayList<>();
     List<PeerClient.@Nullable Response> answers = new ArrayList<>();
-    machine.leader =
+    fixture.leader =
         (url, token) -> {
           asked.add(url + " " + token);
           return answers.removeFirst();
@@ -226,7 +227,7 @@ class MemberChangesTest {
             new ApplyResult.Members(
                 List.of(new Member(7, "x", List.of("http://x:1"), List.of(), false)))),
         results);
-    assertEquals(List.of(), machine.promotions);
+    assertEquals(List.of(), fixture.promotions);
   }
 
   @Test

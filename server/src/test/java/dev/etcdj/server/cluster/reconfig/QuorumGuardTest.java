@@ -3,10 +3,10 @@ package dev.etcdj.server.cluster.reconfig;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 
+import dev.etcdj.core.consensus.propose.Connections;
+import dev.etcdj.core.membership.Member;
+import dev.etcdj.core.membership.Membership;
 import dev.etcdj.proto.status.RpcError;
-import dev.etcdj.server.consensus.propose.Connections;
-import dev.etcdj.server.membership.Member;
-import dev.etcdj.server.membership.Membership;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;

@@ -3,8 +3,8 @@ package dev.etcdj.server.cluster.reconfig;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 
-import dev.etcdj.server.statemachine.apply.Machine;
-import dev.etcdj.server.statemachine.apply.ScriptedRaft;
+import dev.etcdj.core.statemachine.apply.Machine;
+import dev.etcdj.core.statemachine.apply.ScriptedRaft;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -33,7 +33,7 @@ class SuccessionTest {
   }
 
   private void addAnother() {
-    machine.memberChanges().add(List.of("http://a:1"), false, _ -> {});
+    new ChangesFixture(machine).memberChanges().add(List.of("http://a:1"), false, _ -> {});
     machine.run();
   }
 

@@ -3,9 +3,10 @@ package dev.etcdj.server.consensus.peer;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 
-import dev.etcdj.server.consensus.peer.MemberCalls.Reply;
-import dev.etcdj.server.consensus.peer.MemberCalls.Served;
-import dev.etcdj.server.membership.Member;
+import dev.etcdj.core.consensus.peer.MemberCalls;
+import dev.etcdj.core.consensus.peer.MemberCalls.Reply;
+import dev.etcdj.core.consensus.peer.MemberCalls.Served;
+import dev.etcdj.core.membership.Member;
 import dev.etcdj.testkit.BlackHole;
 import dev.etcdj.testkit.FreePorts;
 import java.net.InetAddress;
@@ -42,7 +43,7 @@ class MemberCallsTest {
   private CompletableFuture<Reply> query(String firstUrl, long timeoutNanos) {
     Member to = new Member(2, "two", List.of(firstUrl, callee.url.toString()), List.of(), false);
     CompletableFuture<Reply> reply = new CompletableFuture<>();
-    new MemberCalls(caller.membership(), PeerCalls.by(caller.transport.client()))
+    new MemberCalls(caller.membership(), new HttpPeerCalls(caller.transport.client()))
         .query(to, PATH, List.of(7L), timeoutNanos, reply::complete);
     return reply;
   }

@@ -1,14 +1,14 @@
 package dev.etcdj.server.consensus.peer;
 
+import dev.etcdj.core.membership.FixedMembership;
+import dev.etcdj.core.membership.Member;
+import dev.etcdj.core.membership.Membership;
 import dev.etcdj.raft.log.Bytes;
 import dev.etcdj.raft.log.ConfState;
 import dev.etcdj.raft.log.Snapshot;
 import dev.etcdj.raft.message.Message;
 import dev.etcdj.server.config.TlsConfig;
 import dev.etcdj.server.durable.snapshot.SnapshotSource;
-import dev.etcdj.server.membership.FixedMembership;
-import dev.etcdj.server.membership.Member;
-import dev.etcdj.server.membership.Membership;
 import dev.etcdj.server.transport.http.ConnectionCounts;
 import dev.etcdj.server.transport.http.ConnectionLimit;
 import dev.etcdj.server.transport.http.EventLoops;

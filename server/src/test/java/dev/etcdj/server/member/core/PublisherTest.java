@@ -2,10 +2,10 @@ package dev.etcdj.server.member.core;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import dev.etcdj.core.statemachine.apply.Machine;
+import dev.etcdj.core.statemachine.apply.ScriptedRaft;
 import dev.etcdj.server.config.ConfigException;
 import dev.etcdj.server.config.ServerConfig;
-import dev.etcdj.server.statemachine.apply.Machine;
-import dev.etcdj.server.statemachine.apply.ScriptedRaft;
 import org.junit.jupiter.api.Test;
 
 /// Guarantee: a member that publishes itself again after a snapshot waits for no timeout, and

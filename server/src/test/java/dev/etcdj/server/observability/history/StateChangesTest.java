@@ -2,12 +2,12 @@ package dev.etcdj.server.observability.history;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import dev.etcdj.core.statemachine.apply.Machine;
+import dev.etcdj.core.statemachine.apply.ScriptedRaft;
 import dev.etcdj.mvcc.backend.WriteBatch;
 import dev.etcdj.raft.confchange.ConfChange;
 import dev.etcdj.raft.log.Bytes;
 import dev.etcdj.server.observability.metrics.Metrics;
-import dev.etcdj.server.statemachine.apply.Machine;
-import dev.etcdj.server.statemachine.apply.ScriptedRaft;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;

@@ -33,7 +33,7 @@ class JsonLineEncoderTest {
     event.setCallerData(
         new StackTraceElement[] {
           new StackTraceElement(
-              "dev.etcdj.server.consensus.raftnode.RaftLoop", "tick", "RaftLoop.java", 12)
+              "dev.etcdj.core.consensus.raftnode.RaftLoop", "tick", "RaftLoop.java", 12)
         });
     event.setKeyValuePairs(List.of(fields));
     return event;

@@ -1,8 +1,8 @@
 package dev.etcdj.simulation.check;
 
+import dev.etcdj.core.consensus.raftnode.RaftView;
 import dev.etcdj.raft.log.Entry;
 import dev.etcdj.raft.message.Message;
-import dev.etcdj.server.consensus.raftnode.RaftView;
 import dev.etcdj.simulation.world.Member;
 import dev.etcdj.simulation.world.World;
 import java.util.HashMap;

@@ -1,8 +1,8 @@
 package dev.etcdj.simulation.check;
 
+import dev.etcdj.core.consensus.raftnode.RaftView;
+import dev.etcdj.core.node.StateMachine;
 import dev.etcdj.raft.message.ReadConfirmation;
-import dev.etcdj.server.consensus.raftnode.RaftView;
-import dev.etcdj.server.member.core.StateMachine;
 import dev.etcdj.simulation.world.Member;
 import dev.etcdj.simulation.world.World;
 

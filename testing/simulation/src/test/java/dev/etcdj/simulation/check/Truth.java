@@ -2,6 +2,7 @@ package dev.etcdj.simulation.check;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
+import dev.etcdj.core.statemachine.state.ClusterMembership;
 import dev.etcdj.mvcc.KvStore;
 import dev.etcdj.mvcc.StoreEvent;
 import dev.etcdj.mvcc.backend.Bucket;
@@ -11,7 +12,6 @@ import dev.etcdj.proto.mvccpb.KeyValue;
 import dev.etcdj.raft.log.ConfState;
 import dev.etcdj.raft.log.Entry;
 import dev.etcdj.raft.log.EntryType;
-import dev.etcdj.server.statemachine.state.ClusterMembership;
 import dev.etcdj.simulation.world.Member;
 import dev.etcdj.simulation.world.World;
 import java.util.ArrayList;

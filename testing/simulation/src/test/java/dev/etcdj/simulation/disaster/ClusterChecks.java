@@ -1,9 +1,9 @@
 package dev.etcdj.simulation.disaster;
 
+import dev.etcdj.core.consensus.raftnode.RaftView;
+import dev.etcdj.core.statemachine.state.ApplyResult;
 import dev.etcdj.mvcc.KvStore;
 import dev.etcdj.proto.etcdserverpb.InternalRaftRequest;
-import dev.etcdj.server.consensus.raftnode.RaftView;
-import dev.etcdj.server.statemachine.state.ApplyResult;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;

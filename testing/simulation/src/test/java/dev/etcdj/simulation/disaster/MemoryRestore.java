@@ -1,5 +1,6 @@
 package dev.etcdj.simulation.disaster;
 
+import dev.etcdj.core.statemachine.state.ClusterMembership;
 import dev.etcdj.mvcc.KvStore;
 import dev.etcdj.mvcc.backend.BackendOptions;
 import dev.etcdj.mvcc.backend.MemoryBackend;
@@ -17,7 +18,6 @@ import dev.etcdj.server.durable.OfflineKeys;
 import dev.etcdj.server.durable.RestoredDataDir;
 import dev.etcdj.server.durable.StartException;
 import dev.etcdj.server.durable.snapshot.DemandingCommit;
-import dev.etcdj.server.statemachine.state.ClusterMembership;
 import dev.etcdj.simulation.disk.Disk;
 import dev.etcdj.wal.Wal;
 import dev.etcdj.wal.record.WalMetadata;

@@ -2,11 +2,11 @@ package dev.etcdj.simulation.disaster;
 
 import static dev.etcdj.simulation.disaster.PodWorld.MILLI;
 
+import dev.etcdj.core.membership.Membership;
 import dev.etcdj.server.config.ConfigException;
 import dev.etcdj.server.config.ServerConfig;
 import dev.etcdj.server.durable.InitialCluster;
 import dev.etcdj.server.member.core.MemberCore;
-import dev.etcdj.server.membership.Membership;
 import java.net.URI;
 import java.util.List;
 import java.util.SplittableRandom;

@@ -2,12 +2,12 @@ package dev.etcdj.simulation.disaster;
 
 import static dev.etcdj.simulation.disaster.PodWorld.MILLI;
 
+import dev.etcdj.core.consensus.peer.PeerCalls;
+import dev.etcdj.core.consensus.peer.PeerTransport;
+import dev.etcdj.core.node.StateMachine;
 import dev.etcdj.raft.message.Message;
-import dev.etcdj.server.consensus.peer.PeerCalls;
-import dev.etcdj.server.consensus.peer.PeerTransport;
 import dev.etcdj.server.durable.Fence;
 import dev.etcdj.server.durable.snapshot.SnapshotTaker;
-import dev.etcdj.server.member.core.StateMachine;
 import dev.etcdj.simulation.disk.MemorySnapshotStore;
 import dev.etcdj.simulation.network.Link;
 import java.util.HashMap;

@@ -2,12 +2,18 @@ package dev.etcdj.simulation.disaster;
 
 import static dev.etcdj.simulation.disaster.PodWorld.MILLI;
 
+import dev.etcdj.core.agent.Agent;
+import dev.etcdj.core.agent.Wakeup;
+import dev.etcdj.core.consensus.peer.PeerCalls;
+import dev.etcdj.core.consensus.propose.Timers;
+import dev.etcdj.core.membership.MemberReplacedException;
+import dev.etcdj.core.node.Node;
+import dev.etcdj.core.node.StateMachine;
+import dev.etcdj.core.node.Wakeups;
 import dev.etcdj.mvcc.backend.BackendOptions;
 import dev.etcdj.mvcc.backend.MemoryBackend;
 import dev.etcdj.raft.check.LostEntries;
 import dev.etcdj.raft.trace.TraceSink;
-import dev.etcdj.server.agent.Agent;
-import dev.etcdj.server.agent.Wakeup;
 import dev.etcdj.server.autojoin.AutoJoin;
 import dev.etcdj.server.autojoin.AutoJoinFiles;
 import dev.etcdj.server.autojoin.AutoJoinStart;
@@ -17,8 +23,6 @@ import dev.etcdj.server.autojoin.JoinMessages;
 import dev.etcdj.server.autojoin.StartPlan;
 import dev.etcdj.server.backup.archive.BackupRevisions;
 import dev.etcdj.server.config.ClusterConfig;
-import dev.etcdj.server.consensus.peer.PeerServer;
-import dev.etcdj.server.consensus.propose.Timers;
 import dev.etcdj.server.durable.InitialCluster;
 import dev.etcdj.server.durable.MemberStorage;
 import dev.etcdj.server.durable.RecoveryRevision;
@@ -26,9 +30,6 @@ import dev.etcdj.server.durable.SecondClusterCheck;
 import dev.etcdj.server.durable.StartException;
 import dev.etcdj.server.durable.snapshot.SnapshotInstall;
 import dev.etcdj.server.member.core.MemberCore;
-import dev.etcdj.server.member.core.StateMachine;
-import dev.etcdj.server.member.core.Wakeups;
-import dev.etcdj.server.membership.MemberReplacedException;
 import dev.etcdj.simulation.check.Broken;
 import dev.etcdj.simulation.disk.Disk;
 import dev.etcdj.simulation.world.Timeline;
@@ -59,7 +60,7 @@ final class PodProcess implements AutoJoin.Host {
   final PodWorld world;
   final SplittableRandom random;
   final long startNanos;
-  final Map<String, PeerServer.Answering> routes = new HashMap<>();
+  final Map<String, PeerCalls.Handler> routes = new HashMap<>();
 
   // Null until the storage is open.
   Volume.Data data;
@@ -246,8 +247,8 @@ final class PodProcess implements AutoJoin.Host {
   }
 
   private void assemble(StartPlan plan, MemberStorage storage, Wakeups wakeups) {
-    MemberCore.Seams seams =
-        new MemberCore.Seams(
+    Node.Dependencies seams =
+        new Node.Dependencies(
             world.time::now,
             random.split()::nextInt,
             TraceSink.NONE,

@@ -1,5 +1,7 @@
 package dev.etcdj.simulation.disaster;
 
+import dev.etcdj.core.membership.Member;
+import dev.etcdj.core.membership.MemberJson;
 import dev.etcdj.raft.confchange.ConfChange;
 import dev.etcdj.raft.log.Bytes;
 import dev.etcdj.server.autojoin.AutoJoinFiles;
@@ -15,8 +17,6 @@ import dev.etcdj.server.config.ServerConfig;
 import dev.etcdj.server.durable.InitialCluster;
 import dev.etcdj.server.durable.RecoveryMark;
 import dev.etcdj.server.durable.StartException;
-import dev.etcdj.server.membership.Member;
-import dev.etcdj.server.membership.MemberJson;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;

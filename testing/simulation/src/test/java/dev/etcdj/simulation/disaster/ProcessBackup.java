@@ -2,16 +2,16 @@ package dev.etcdj.simulation.disaster;
 
 import static dev.etcdj.simulation.disaster.PodWorld.SECOND;
 
+import dev.etcdj.core.consensus.raftnode.RaftView;
+import dev.etcdj.core.node.StateMachine;
 import dev.etcdj.server.backup.ContinuousBackup;
 import dev.etcdj.server.backup.archive.StateHash;
 import dev.etcdj.server.backup.archive.TimelineClaim;
 import dev.etcdj.server.backup.upload.BackupSource;
 import dev.etcdj.server.backup.upload.BackupUploader;
 import dev.etcdj.server.backup.upload.TakeOverCheck;
-import dev.etcdj.server.consensus.raftnode.RaftView;
 import dev.etcdj.server.durable.MemberLog;
 import dev.etcdj.server.durable.snapshot.SnapshotTaker;
-import dev.etcdj.server.member.core.StateMachine;
 import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;

@@ -1,10 +1,10 @@
 package dev.etcdj.simulation.disaster;
 
+import dev.etcdj.core.statemachine.apply.ApplyListener;
+import dev.etcdj.core.statemachine.state.LeaseListener;
 import dev.etcdj.mvcc.KvStore;
 import dev.etcdj.mvcc.StoreMetrics;
 import dev.etcdj.server.member.core.CoreListener;
-import dev.etcdj.server.statemachine.apply.ApplyListener;
-import dev.etcdj.server.statemachine.state.LeaseListener;
 import dev.etcdj.wal.WalWriter;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;

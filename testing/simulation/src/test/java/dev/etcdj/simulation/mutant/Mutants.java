@@ -140,7 +140,7 @@ final class Mutants {
               SERVER + "api/pipeline/UnaryLifecycle.java",
               "case WAITING -> awaitMemory(response);",
               "case WAITING -> { if (finish()) transport.sendError("
-                  + "dev.etcdj.server.admission.RefusalReason.RESPONSE_MEMORY.exception()); }"),
+                  + "dev.etcdj.core.refusal.RefusalReason.RESPONSE_MEMORY.exception()); }"),
           Mutant.of(
               "let a removed member stay",
               SERVER + "statemachine/state/Executor.java",

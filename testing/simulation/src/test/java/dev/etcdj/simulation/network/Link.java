@@ -1,8 +1,7 @@
 package dev.etcdj.simulation.network;
 
+import dev.etcdj.core.consensus.peer.PeerCalls;
 import dev.etcdj.raft.message.Message;
-import dev.etcdj.server.consensus.peer.PeerCalls;
-import dev.etcdj.server.consensus.peer.PeerServer;
 import dev.etcdj.simulation.world.Timeline;
 import java.util.List;
 import java.util.function.BooleanSupplier;
@@ -102,7 +101,7 @@ public abstract class Link {
   /// Where the calls to a URL go.
   ///
   /// @param routes gives the handler of a path when a request arrives, or null if nobody listens
-  public record Target(Link link, Function<String, PeerServer.Answering> routes) {}
+  public record Target(Link link, Function<String, PeerCalls.Handler> routes) {}
 
   /// The calls of one process.
   ///
@@ -134,7 +133,7 @@ public abstract class Link {
       target.link.time.after(timeoutNanos, () -> once.done(0, EMPTY));
       target.link.call(
           back -> {
-            PeerServer.Answering route = target.routes.apply(path);
+            PeerCalls.Handler route = target.routes.apply(path);
             if (route == null) {
               back.done(0, EMPTY);
             } else {

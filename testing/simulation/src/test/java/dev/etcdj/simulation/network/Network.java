@@ -1,8 +1,8 @@
 package dev.etcdj.simulation.network;
 
+import dev.etcdj.core.consensus.peer.PeerCalls;
+import dev.etcdj.core.consensus.peer.PeerTransport;
 import dev.etcdj.raft.message.Message;
-import dev.etcdj.server.consensus.peer.PeerCalls;
-import dev.etcdj.server.consensus.peer.PeerTransport;
 import dev.etcdj.simulation.disk.MemorySnapshotStore;
 import dev.etcdj.simulation.world.Member;
 import dev.etcdj.simulation.world.World;

@@ -1,5 +1,8 @@
 package dev.etcdj.simulation.network;
 
+import dev.etcdj.core.consensus.peer.PeerCalls;
+import dev.etcdj.core.membership.Member;
+import dev.etcdj.core.membership.Membership;
 import dev.etcdj.raft.log.Bytes;
 import dev.etcdj.raft.log.ConfState;
 import dev.etcdj.raft.log.Snapshot;
@@ -7,16 +10,14 @@ import dev.etcdj.raft.message.Message;
 import dev.etcdj.server.cluster.version.Version;
 import dev.etcdj.server.config.TlsConfig;
 import dev.etcdj.server.consensus.peer.Dialer;
+import dev.etcdj.server.consensus.peer.HttpPeerCalls;
 import dev.etcdj.server.consensus.peer.HttpPeerTransport;
-import dev.etcdj.server.consensus.peer.PeerCalls;
 import dev.etcdj.server.consensus.peer.PeerEvents;
 import dev.etcdj.server.consensus.peer.PeerIdentity;
 import dev.etcdj.server.consensus.peer.PeerMetrics;
 import dev.etcdj.server.consensus.peer.PeerServer;
 import dev.etcdj.server.consensus.peer.PeerTimeouts;
 import dev.etcdj.server.durable.snapshot.SnapshotSource;
-import dev.etcdj.server.membership.Member;
-import dev.etcdj.server.membership.Membership;
 import dev.etcdj.server.transport.http.ConnectionCounts;
 import dev.etcdj.server.transport.http.ConnectionLimit;
 import dev.etcdj.server.transport.http.EventLoops;
@@ -79,7 +80,7 @@ final class RealPair implements PeerPair {
 
   @Override
   public PeerCalls calls() {
-    return PeerCalls.by(sender.transport.client());
+    return new HttpPeerCalls(sender.transport.client());
   }
 
   @Override

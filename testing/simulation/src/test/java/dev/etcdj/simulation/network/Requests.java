@@ -3,11 +3,11 @@ package dev.etcdj.simulation.network;
 import static dev.etcdj.simulation.network.PeerPair.RECEIVER;
 import static dev.etcdj.simulation.network.PeerPair.SENDER;
 
+import dev.etcdj.core.consensus.peer.PeerCalls;
 import dev.etcdj.raft.log.Bytes;
 import dev.etcdj.raft.log.Entry;
 import dev.etcdj.raft.log.EntryType;
 import dev.etcdj.raft.message.Message;
-import dev.etcdj.server.consensus.peer.PeerCalls;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;

@@ -1,7 +1,7 @@
 package dev.etcdj.simulation.network;
 
+import dev.etcdj.core.consensus.peer.PeerCalls;
 import dev.etcdj.raft.message.Message;
-import dev.etcdj.server.consensus.peer.PeerCalls;
 import dev.etcdj.simulation.world.Timeline;
 import java.util.List;
 import java.util.SplittableRandom;

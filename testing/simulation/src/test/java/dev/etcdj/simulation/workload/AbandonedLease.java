@@ -1,8 +1,8 @@
 package dev.etcdj.simulation.workload;
 
+import dev.etcdj.core.statemachine.state.ApplyResult;
 import dev.etcdj.proto.etcdserverpb.InternalRaftRequest;
 import dev.etcdj.proto.etcdserverpb.LeaseGrantRequest;
-import dev.etcdj.server.statemachine.state.ApplyResult;
 import dev.etcdj.simulation.world.World;
 import java.util.SplittableRandom;
 

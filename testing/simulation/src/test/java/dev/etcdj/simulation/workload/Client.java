@@ -1,7 +1,7 @@
 package dev.etcdj.simulation.workload;
 
 import com.google.protobuf.MessageLite;
-import dev.etcdj.server.statemachine.state.ApplyResult;
+import dev.etcdj.core.statemachine.state.ApplyResult;
 import dev.etcdj.simulation.world.Member;
 import dev.etcdj.simulation.world.World;
 import java.util.SplittableRandom;

@@ -2,14 +2,14 @@ package dev.etcdj.simulation.workload;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.MessageLite;
+import dev.etcdj.core.lease.LeaseOutcome;
+import dev.etcdj.core.lease.Renewal;
+import dev.etcdj.core.statemachine.state.ApplyResult;
+import dev.etcdj.core.statemachine.wire.LeaseGrants;
 import dev.etcdj.proto.etcdserverpb.InternalRaftRequest;
 import dev.etcdj.proto.etcdserverpb.LeaseGrantRequest;
 import dev.etcdj.proto.etcdserverpb.LeaseRevokeRequest;
 import dev.etcdj.proto.etcdserverpb.PutRequest;
-import dev.etcdj.server.cluster.lease.LeaseOutcome;
-import dev.etcdj.server.cluster.lease.Renewal;
-import dev.etcdj.server.statemachine.state.ApplyResult;
-import dev.etcdj.server.statemachine.wire.LeaseGrants;
 import dev.etcdj.simulation.world.Member;
 import dev.etcdj.simulation.world.World;
 import java.util.SplittableRandom;

@@ -1,5 +1,6 @@
 package dev.etcdj.simulation.world;
 
+import dev.etcdj.core.statemachine.state.ApplyResult;
 import dev.etcdj.proto.check.StorageException;
 import dev.etcdj.proto.etcdserverpb.AlarmRequest;
 import dev.etcdj.proto.etcdserverpb.InternalRaftRequest;
@@ -7,7 +8,6 @@ import dev.etcdj.raft.check.LostEntries;
 import dev.etcdj.raft.log.HardState;
 import dev.etcdj.raft.log.Snapshot;
 import dev.etcdj.server.durable.StartException;
-import dev.etcdj.server.statemachine.state.ApplyResult;
 import dev.etcdj.simulation.disk.Disk;
 import dev.etcdj.simulation.disk.MemorySnapshotStore;
 import dev.etcdj.wal.Wal;

@@ -1,6 +1,6 @@
 package dev.etcdj.simulation.world;
 
-import dev.etcdj.server.agent.Agent;
+import dev.etcdj.core.agent.Agent;
 import java.util.function.BooleanSupplier;
 
 /// Stands for the thread of one agent: runs it some time after it is woken, again while it works,

@@ -1,5 +1,14 @@
 package dev.etcdj.simulation.world;
 
+import dev.etcdj.core.agent.DrivenAgent;
+import dev.etcdj.core.consensus.peer.PeerCalls;
+import dev.etcdj.core.login.Credentials;
+import dev.etcdj.core.node.Node;
+import dev.etcdj.core.node.StateMachine;
+import dev.etcdj.core.node.Wakeups;
+import dev.etcdj.core.statemachine.apply.ApplyListener;
+import dev.etcdj.core.statemachine.state.LeaseListener;
+import dev.etcdj.core.statemachine.state.LeaseStore;
 import dev.etcdj.mvcc.KvStore;
 import dev.etcdj.mvcc.StoreMetrics;
 import dev.etcdj.mvcc.backend.BackendListener;
@@ -8,7 +17,6 @@ import dev.etcdj.mvcc.backend.BackendSpace;
 import dev.etcdj.mvcc.backend.MemoryBackend;
 import dev.etcdj.proto.check.StorageException;
 import dev.etcdj.raft.trace.TraceSink;
-import dev.etcdj.server.api.login.Credentials;
 import dev.etcdj.server.api.pipeline.BigReads;
 import dev.etcdj.server.api.pipeline.Pipeline;
 import dev.etcdj.server.api.pipeline.ServiceContext;
@@ -16,7 +24,6 @@ import dev.etcdj.server.api.pipeline.WatchTimes;
 import dev.etcdj.server.api.service.Services;
 import dev.etcdj.server.api.service.maintenance.StatusReporter;
 import dev.etcdj.server.config.ServerConfig;
-import dev.etcdj.server.consensus.peer.PeerServer;
 import dev.etcdj.server.durable.InitialCluster;
 import dev.etcdj.server.durable.MemberStorage;
 import dev.etcdj.server.durable.StartException;
@@ -25,11 +32,6 @@ import dev.etcdj.server.durable.snapshot.SnapshotTaker;
 import dev.etcdj.server.member.core.CoreListener;
 import dev.etcdj.server.member.core.MemberCore;
 import dev.etcdj.server.member.core.ServiceParts;
-import dev.etcdj.server.member.core.StateMachine;
-import dev.etcdj.server.member.core.Wakeups;
-import dev.etcdj.server.statemachine.apply.ApplyListener;
-import dev.etcdj.server.statemachine.state.LeaseListener;
-import dev.etcdj.server.statemachine.state.LeaseStore;
 import dev.etcdj.simulation.check.Broken;
 import dev.etcdj.simulation.disk.Disk;
 import dev.etcdj.wal.Wal;
@@ -62,7 +64,7 @@ public final class Member {
   private final Pace applyPace;
 
   private Disk disk;
-  private final Map<String, PeerServer.Answering> peerRoutes = new HashMap<>();
+  private final Map<String, PeerCalls.Handler> peerRoutes = new HashMap<>();
   private MemberCore core;
   private ServiceContext services;
   private Pipeline pipeline;
@@ -145,7 +147,7 @@ public final class Member {
             world.scenario().newMemberLimits(),
             storage,
             wakeups,
-            new MemberCore.Seams(
+            new Node.Dependencies(
                 clock,
                 random.split()::nextInt,
                 TraceSink.NONE,
@@ -155,7 +157,7 @@ public final class Member {
     core.addPeerRoutes(peerRoutes::put);
     world.checks().started(this);
     drivers.clear();
-    for (MemberCore.Driven driven : core.agents()) {
+    for (DrivenAgent driven : core.agents()) {
       Driver driver = new Driver(this, driven.agent(), pace(driven.agent().name()));
       driven.wakeup().connect(driver::wake, driver::invoke);
       drivers.add(driver);
@@ -532,7 +534,7 @@ public final class Member {
     return clock.getAsLong() - (world.time().now() - worldNanos);
   }
 
-  public PeerServer.Answering peerRoute(String path) {
+  public PeerCalls.Handler peerRoute(String path) {
     return peerRoutes.get(path);
   }
 

@@ -1,5 +1,6 @@
 package dev.etcdj.simulation.world;
 
+import dev.etcdj.core.node.NodeLimits;
 import dev.etcdj.server.admission.Admission;
 import dev.etcdj.server.admission.memory.MemoryPool;
 import dev.etcdj.server.admission.memory.SizeLimits;
@@ -117,7 +118,7 @@ public record Scenario(
             drawn.raft(),
             drawn.watch(),
             kind == SharedCondition.Kind.FULL_INDEX
-                ? new Limits.Index(1_000, Long.MAX_VALUE)
+                ? new NodeLimits.Index(1_000, Long.MAX_VALUE)
                 : drawn.index(),
             drawn.admission());
     return new Scenario(
@@ -172,19 +173,19 @@ public record Scenario(
 
   private static Limits limits(RandomGenerator random, boolean cutsOften, boolean tight) {
     return new Limits(
-        new Limits.Queues(
+        new NodeLimits.Queues(
             tight ? 16 : 128, tight ? 2_048 : 1 << 20, tight ? 4 : 64, tight ? 2 : 32),
-        new Limits.Requests(tight ? 32 : 128, tight ? 16 : 128, Long.MAX_VALUE),
-        new Limits.Raft(
-            new Limits.Log(
+        new NodeLimits.Requests(tight ? 32 : 128, tight ? 16 : 128, Long.MAX_VALUE),
+        new NodeLimits.Raft(
+            new NodeLimits.Log(
                 cutsOften ? 1 + random.nextInt(10) : 100,
                 tight ? 1_024 : 1 << 20,
                 cutsOften ? 10_000 : 1 << 20),
             tight ? 512 : 1 << 20,
             tight ? 2 : 32,
             tight ? 1_024 : 0),
-        new Limits.Watch(1 << 20, 4 << random.nextInt(5)),
-        new Limits.Index(Long.MAX_VALUE, Long.MAX_VALUE),
+        new NodeLimits.Watch(1 << 20, 4 << random.nextInt(5)),
+        new NodeLimits.Index(Long.MAX_VALUE, Long.MAX_VALUE),
         admission(tight));
   }
 

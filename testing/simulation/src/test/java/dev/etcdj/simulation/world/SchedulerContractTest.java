@@ -3,9 +3,9 @@ package dev.etcdj.simulation.world;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.etcdj.server.agent.Agent;
-import dev.etcdj.server.agent.AgentRunner;
-import dev.etcdj.server.agent.Wakeup;
+import dev.etcdj.core.agent.Agent;
+import dev.etcdj.core.agent.AgentRunner;
+import dev.etcdj.core.agent.Wakeup;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Queue;

@@ -1,6 +1,6 @@
 package dev.etcdj.simulation.world;
 
-import dev.etcdj.server.consensus.raftnode.TransferReason;
+import dev.etcdj.core.consensus.raftnode.TransferReason;
 import dev.etcdj.simulation.check.Broken;
 import dev.etcdj.simulation.workload.AbandonedLease;
 import dev.etcdj.simulation.workload.SteadyWriter;

@@ -1,11 +1,11 @@
 package dev.etcdj.simulation.world;
 
+import dev.etcdj.core.membership.Membership;
 import dev.etcdj.proto.etcdserverpb.AlarmRequest;
 import dev.etcdj.proto.etcdserverpb.AlarmType;
 import dev.etcdj.proto.etcdserverpb.InternalRaftRequest;
 import dev.etcdj.server.durable.InitialCluster;
 import dev.etcdj.server.durable.StartException;
-import dev.etcdj.server.membership.Membership;
 import dev.etcdj.simulation.check.Broken;
 import dev.etcdj.simulation.check.Checks;
 import dev.etcdj.simulation.network.Network;

@@ -1,6 +1,8 @@
 package dev.etcdj.server.api.service.auth;
 
 import com.google.protobuf.MessageLite;
+import dev.etcdj.core.statemachine.auth.Permission;
+import dev.etcdj.core.statemachine.state.ApplyResult;
 import dev.etcdj.proto.etcdserverpb.AuthDisableRequest;
 import dev.etcdj.proto.etcdserverpb.AuthDisableResponse;
 import dev.etcdj.proto.etcdserverpb.AuthEnableRequest;
@@ -36,8 +38,6 @@ import dev.etcdj.server.api.pipeline.Operation;
 import dev.etcdj.server.api.pipeline.ProposedOperation;
 import dev.etcdj.server.api.pipeline.ServiceContext;
 import dev.etcdj.server.api.pipeline.UnaryCall;
-import dev.etcdj.server.statemachine.auth.Permission;
-import dev.etcdj.server.statemachine.state.ApplyResult;
 import java.util.List;
 import java.util.function.Function;
 import java.util.function.ToLongFunction;

@@ -1,6 +1,15 @@
 package dev.etcdj.server.api.service.auth;
 
 import com.google.protobuf.MessageLite;
+import dev.etcdj.core.consensus.propose.Proposer;
+import dev.etcdj.core.login.Credentials;
+import dev.etcdj.core.login.Passwords;
+import dev.etcdj.core.refusal.RefusalReason;
+import dev.etcdj.core.statemachine.auth.AuthInfo;
+import dev.etcdj.core.statemachine.auth.AuthState;
+import dev.etcdj.core.statemachine.auth.Permission;
+import dev.etcdj.core.statemachine.state.ApplyResult;
+import dev.etcdj.core.statemachine.wire.AuthCommands;
 import dev.etcdj.proto.authpb.User;
 import dev.etcdj.proto.etcdserverpb.AuthUserAddRequest;
 import dev.etcdj.proto.etcdserverpb.AuthUserAddResponse;
@@ -11,21 +20,12 @@ import dev.etcdj.proto.etcdserverpb.AuthenticateResponse;
 import dev.etcdj.proto.etcdserverpb.InternalAuthenticateRequest;
 import dev.etcdj.proto.etcdserverpb.InternalRaftRequest;
 import dev.etcdj.proto.status.RpcError;
-import dev.etcdj.server.admission.RefusalReason;
-import dev.etcdj.server.api.login.Credentials;
-import dev.etcdj.server.api.login.Passwords;
 import dev.etcdj.server.api.pipeline.CallErrors;
 import dev.etcdj.server.api.pipeline.LearnerPolicy;
 import dev.etcdj.server.api.pipeline.ProposedOperation;
 import dev.etcdj.server.api.pipeline.ServiceContext;
 import dev.etcdj.server.api.pipeline.UnaryCall;
 import dev.etcdj.server.api.pipeline.UnaryOperation;
-import dev.etcdj.server.consensus.propose.Proposer;
-import dev.etcdj.server.statemachine.auth.AuthInfo;
-import dev.etcdj.server.statemachine.auth.AuthState;
-import dev.etcdj.server.statemachine.auth.Permission;
-import dev.etcdj.server.statemachine.state.ApplyResult;
-import dev.etcdj.server.statemachine.wire.AuthCommands;
 import java.util.function.Consumer;
 
 /// What of `etcdserverpb.Auth` hashes or checks a password: off the call's loop, and before

@@ -1,14 +1,14 @@
 package dev.etcdj.server.api.service.auth;
 
+import dev.etcdj.core.consensus.read.ReadCallback;
+import dev.etcdj.core.login.TokenProvider;
+import dev.etcdj.core.statemachine.auth.AuthInfo;
 import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.proto.status.RpcError;
-import dev.etcdj.server.api.login.TokenProvider;
 import dev.etcdj.server.api.pipeline.Authenticator;
 import dev.etcdj.server.api.pipeline.Call;
 import dev.etcdj.server.api.pipeline.Caller;
 import dev.etcdj.server.api.pipeline.ServiceContext;
-import dev.etcdj.server.consensus.read.ReadCallback;
-import dev.etcdj.server.statemachine.auth.AuthInfo;
 import org.jspecify.annotations.Nullable;
 
 /// Recognises callers by their token, or by their certificate when they send none (AUTH-40..43).

@@ -1,5 +1,6 @@
 package dev.etcdj.server.api.service.backup;
 
+import dev.etcdj.core.statemachine.auth.Permission;
 import dev.etcdj.proto.etcdjpb.BackupRequest;
 import dev.etcdj.proto.etcdjpb.BackupResponse;
 import dev.etcdj.proto.status.EtcdException;
@@ -9,7 +10,6 @@ import dev.etcdj.server.api.pipeline.Operation;
 import dev.etcdj.server.api.pipeline.ServiceContext;
 import dev.etcdj.server.api.pipeline.UnaryCall;
 import dev.etcdj.server.api.pipeline.UnaryOperation;
-import dev.etcdj.server.statemachine.auth.Permission;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;

@@ -1,6 +1,10 @@
 package dev.etcdj.server.api.service.cluster;
 
 import com.google.protobuf.MessageLite;
+import dev.etcdj.core.consensus.propose.Proposer;
+import dev.etcdj.core.statemachine.auth.AuthInfo;
+import dev.etcdj.core.statemachine.auth.Permission;
+import dev.etcdj.core.statemachine.state.ApplyResult;
 import dev.etcdj.proto.etcdserverpb.Member;
 import dev.etcdj.proto.etcdserverpb.MemberAddRequest;
 import dev.etcdj.proto.etcdserverpb.MemberAddResponse;
@@ -20,10 +24,6 @@ import dev.etcdj.server.api.pipeline.UnaryCall;
 import dev.etcdj.server.api.pipeline.UnaryOperation;
 import dev.etcdj.server.cluster.reconfig.MemberChanges;
 import dev.etcdj.server.config.Urls;
-import dev.etcdj.server.consensus.propose.Proposer;
-import dev.etcdj.server.statemachine.auth.AuthInfo;
-import dev.etcdj.server.statemachine.auth.Permission;
-import dev.etcdj.server.statemachine.state.ApplyResult;
 import java.util.List;
 
 /// `etcdserverpb.Cluster`.
@@ -192,7 +192,7 @@ public final class ClusterOperations {
     }
   }
 
-  private static List<Member> messages(List<dev.etcdj.server.membership.Member> members) {
+  private static List<Member> messages(List<dev.etcdj.core.membership.Member> members) {
     return members.stream()
         .map(
             member ->

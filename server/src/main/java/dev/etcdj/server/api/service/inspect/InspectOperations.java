@@ -1,6 +1,8 @@
 package dev.etcdj.server.api.service.inspect;
 
 import com.google.protobuf.Message;
+import dev.etcdj.core.refusal.RefusalReason;
+import dev.etcdj.core.statemachine.auth.Permission;
 import dev.etcdj.proto.etcdjpb.DescribeRequest;
 import dev.etcdj.proto.etcdjpb.DescribeResponse;
 import dev.etcdj.proto.etcdjpb.HistoryRequest;
@@ -21,14 +23,12 @@ import dev.etcdj.proto.etcdjpb.WatchStreamsRequest;
 import dev.etcdj.proto.etcdjpb.WatchStreamsResponse;
 import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.proto.status.RpcError;
-import dev.etcdj.server.admission.RefusalReason;
 import dev.etcdj.server.api.pipeline.CallErrors;
 import dev.etcdj.server.api.pipeline.LearnerPolicy;
 import dev.etcdj.server.api.pipeline.Operation;
 import dev.etcdj.server.api.pipeline.ServiceContext;
 import dev.etcdj.server.api.pipeline.UnaryCall;
 import dev.etcdj.server.api.pipeline.UnaryOperation;
-import dev.etcdj.server.statemachine.auth.Permission;
 import dev.etcdj.server.transport.http.Route;
 import java.util.List;
 import java.util.Objects;

@@ -1,6 +1,12 @@
 package dev.etcdj.server.api.service.kv;
 
 import com.google.protobuf.ByteString;
+import dev.etcdj.core.consensus.read.ReadCallback;
+import dev.etcdj.core.statemachine.auth.AuthInfo;
+import dev.etcdj.core.statemachine.wire.Commands;
+import dev.etcdj.core.statemachine.wire.KeyRanges;
+import dev.etcdj.core.statemachine.wire.Replies;
+import dev.etcdj.core.statemachine.wire.StoredKeyValue;
 import dev.etcdj.mvcc.KvStore;
 import dev.etcdj.mvcc.txn.RangeQuery;
 import dev.etcdj.mvcc.txn.RangeResult;
@@ -13,12 +19,6 @@ import dev.etcdj.server.api.pipeline.CallErrors;
 import dev.etcdj.server.api.pipeline.ServiceContext;
 import dev.etcdj.server.api.pipeline.StreamCall;
 import dev.etcdj.server.api.pipeline.StreamHandler;
-import dev.etcdj.server.consensus.read.ReadCallback;
-import dev.etcdj.server.statemachine.auth.AuthInfo;
-import dev.etcdj.server.statemachine.wire.Commands;
-import dev.etcdj.server.statemachine.wire.KeyRanges;
-import dev.etcdj.server.statemachine.wire.Replies;
-import dev.etcdj.server.statemachine.wire.StoredKeyValue;
 import java.util.List;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;

@@ -1,6 +1,7 @@
 package dev.etcdj.server.api.service.kv;
 
 import com.google.protobuf.ByteString;
+import dev.etcdj.core.statemachine.wire.KeyRanges;
 import dev.etcdj.proto.etcdserverpb.Compare;
 import dev.etcdj.proto.etcdserverpb.DeleteRangeRequest;
 import dev.etcdj.proto.etcdserverpb.PutRequest;
@@ -8,7 +9,6 @@ import dev.etcdj.proto.etcdserverpb.RangeRequest;
 import dev.etcdj.proto.etcdserverpb.RequestOp;
 import dev.etcdj.proto.etcdserverpb.TxnRequest;
 import dev.etcdj.proto.status.RpcError;
-import dev.etcdj.server.statemachine.wire.KeyRanges;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;

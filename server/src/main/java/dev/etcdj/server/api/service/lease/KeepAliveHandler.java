@@ -1,5 +1,13 @@
 package dev.etcdj.server.api.service.lease;
 
+import dev.etcdj.core.consensus.read.ReadCallback;
+import dev.etcdj.core.lease.LeaseOutcome;
+import dev.etcdj.core.lease.LeaseOutcome.Found;
+import dev.etcdj.core.lease.LeaseOutcome.NotFound;
+import dev.etcdj.core.lease.LeaseOutcome.Unavailable;
+import dev.etcdj.core.lease.Renewal;
+import dev.etcdj.core.statemachine.auth.AuthInfo;
+import dev.etcdj.core.statemachine.wire.KeepAliveReply;
 import dev.etcdj.proto.etcdserverpb.LeaseKeepAliveRequest;
 import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.proto.status.RpcError;
@@ -7,14 +15,6 @@ import dev.etcdj.server.api.pipeline.Access;
 import dev.etcdj.server.api.pipeline.ServiceContext;
 import dev.etcdj.server.api.pipeline.StreamCall;
 import dev.etcdj.server.api.pipeline.StreamHandler;
-import dev.etcdj.server.cluster.lease.LeaseOutcome;
-import dev.etcdj.server.cluster.lease.LeaseOutcome.Found;
-import dev.etcdj.server.cluster.lease.LeaseOutcome.NotFound;
-import dev.etcdj.server.cluster.lease.LeaseOutcome.Unavailable;
-import dev.etcdj.server.cluster.lease.Renewal;
-import dev.etcdj.server.consensus.read.ReadCallback;
-import dev.etcdj.server.statemachine.auth.AuthInfo;
-import dev.etcdj.server.statemachine.wire.KeepAliveReply;
 import java.util.ArrayDeque;
 import java.util.List;
 import java.util.Queue;

@@ -1,6 +1,17 @@
 package dev.etcdj.server.api.service.lease;
 
 import com.google.protobuf.ByteString;
+import dev.etcdj.core.lease.LeaseOutcome;
+import dev.etcdj.core.lease.LeaseOutcome.Found;
+import dev.etcdj.core.lease.LeaseOutcome.NotFound;
+import dev.etcdj.core.lease.LeaseOutcome.Unavailable;
+import dev.etcdj.core.lease.Lessor;
+import dev.etcdj.core.statemachine.auth.AuthInfo;
+import dev.etcdj.core.statemachine.auth.LeaseKeys;
+import dev.etcdj.core.statemachine.auth.Permission;
+import dev.etcdj.core.statemachine.state.ApplyResult;
+import dev.etcdj.core.statemachine.state.RequestCost;
+import dev.etcdj.core.statemachine.wire.LeaseGrants;
 import dev.etcdj.proto.etcdserverpb.InternalRaftRequest;
 import dev.etcdj.proto.etcdserverpb.LeaseGrantRequest;
 import dev.etcdj.proto.etcdserverpb.LeaseGrantResponse;
@@ -24,17 +35,6 @@ import dev.etcdj.server.api.pipeline.StreamHandler;
 import dev.etcdj.server.api.pipeline.StreamOperation;
 import dev.etcdj.server.api.pipeline.UnaryCall;
 import dev.etcdj.server.api.pipeline.UnaryOperation;
-import dev.etcdj.server.cluster.lease.LeaseOutcome;
-import dev.etcdj.server.cluster.lease.LeaseOutcome.Found;
-import dev.etcdj.server.cluster.lease.LeaseOutcome.NotFound;
-import dev.etcdj.server.cluster.lease.LeaseOutcome.Unavailable;
-import dev.etcdj.server.cluster.lease.Lessor;
-import dev.etcdj.server.statemachine.auth.AuthInfo;
-import dev.etcdj.server.statemachine.auth.LeaseKeys;
-import dev.etcdj.server.statemachine.auth.Permission;
-import dev.etcdj.server.statemachine.state.ApplyResult;
-import dev.etcdj.server.statemachine.state.RequestCost;
-import dev.etcdj.server.statemachine.wire.LeaseGrants;
 import java.util.List;
 
 /// `etcdserverpb.Lease`.

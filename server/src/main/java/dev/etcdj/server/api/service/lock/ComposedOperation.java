@@ -1,6 +1,7 @@
 package dev.etcdj.server.api.service.lock;
 
 import com.google.protobuf.MessageLite;
+import dev.etcdj.core.statemachine.auth.Permission;
 import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.proto.status.RpcError;
 import dev.etcdj.server.api.concurrency.Pending;
@@ -9,7 +10,6 @@ import dev.etcdj.server.api.pipeline.CallErrors;
 import dev.etcdj.server.api.pipeline.LearnerPolicy;
 import dev.etcdj.server.api.pipeline.UnaryCall;
 import dev.etcdj.server.api.pipeline.UnaryOperation;
-import dev.etcdj.server.statemachine.auth.Permission;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 

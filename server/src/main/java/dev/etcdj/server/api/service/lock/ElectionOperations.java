@@ -1,5 +1,6 @@
 package dev.etcdj.server.api.service.lock;
 
+import dev.etcdj.core.statemachine.auth.Permission;
 import dev.etcdj.proto.v3electionpb.CampaignRequest;
 import dev.etcdj.proto.v3electionpb.CampaignResponse;
 import dev.etcdj.proto.v3electionpb.LeaderRequest;
@@ -15,7 +16,6 @@ import dev.etcdj.server.api.pipeline.LearnerPolicy;
 import dev.etcdj.server.api.pipeline.StreamCall;
 import dev.etcdj.server.api.pipeline.StreamHandler;
 import dev.etcdj.server.api.pipeline.StreamOperation;
-import dev.etcdj.server.statemachine.auth.Permission;
 
 /// `v3electionpb.Election`.
 public final class ElectionOperations {

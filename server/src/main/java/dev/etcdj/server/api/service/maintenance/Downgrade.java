@@ -1,5 +1,7 @@
 package dev.etcdj.server.api.service.maintenance;
 
+import dev.etcdj.core.statemachine.auth.Permission;
+import dev.etcdj.core.statemachine.state.ApplyResult;
 import dev.etcdj.proto.etcdserverpb.DowngradeRequest;
 import dev.etcdj.proto.etcdserverpb.DowngradeResponse;
 import dev.etcdj.proto.etcdserverpb.InternalRaftRequest;
@@ -11,8 +13,6 @@ import dev.etcdj.server.api.pipeline.ServiceContext;
 import dev.etcdj.server.api.pipeline.UnaryCall;
 import dev.etcdj.server.api.pipeline.UnaryOperation;
 import dev.etcdj.server.cluster.version.ReleaseNumber;
-import dev.etcdj.server.statemachine.auth.Permission;
-import dev.etcdj.server.statemachine.state.ApplyResult;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;

@@ -1,5 +1,7 @@
 package dev.etcdj.server.api.service.maintenance;
 
+import dev.etcdj.core.statemachine.auth.Permission;
+import dev.etcdj.core.statemachine.state.ApplyResult;
 import dev.etcdj.mvcc.HashResult;
 import dev.etcdj.proto.check.StorageException;
 import dev.etcdj.proto.etcdserverpb.AlarmRequest;
@@ -26,8 +28,6 @@ import dev.etcdj.server.api.pipeline.StreamOperation;
 import dev.etcdj.server.api.pipeline.UnaryCall;
 import dev.etcdj.server.api.pipeline.UnaryOperation;
 import dev.etcdj.server.api.pipeline.WorkerThreads;
-import dev.etcdj.server.statemachine.auth.Permission;
-import dev.etcdj.server.statemachine.state.ApplyResult;
 import java.util.concurrent.Semaphore;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;

@@ -1,7 +1,7 @@
 package dev.etcdj.server.api.service.maintenance;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
-import dev.etcdj.server.admission.RefusalReason;
+import dev.etcdj.core.refusal.RefusalReason;
 import dev.etcdj.server.api.pipeline.Call;
 import dev.etcdj.server.api.pipeline.CallErrors;
 import java.util.LinkedHashSet;

@@ -1,5 +1,9 @@
 package dev.etcdj.server.api.service.maintenance;
 
+import dev.etcdj.core.consensus.raftnode.LeaderNews;
+import dev.etcdj.core.consensus.raftnode.RaftView;
+import dev.etcdj.core.membership.Member;
+import dev.etcdj.core.statemachine.auth.Permission;
 import dev.etcdj.proto.etcdserverpb.MoveLeaderRequest;
 import dev.etcdj.proto.etcdserverpb.MoveLeaderResponse;
 import dev.etcdj.proto.status.RpcError;
@@ -7,10 +11,6 @@ import dev.etcdj.server.api.pipeline.LearnerPolicy;
 import dev.etcdj.server.api.pipeline.ServiceContext;
 import dev.etcdj.server.api.pipeline.UnaryCall;
 import dev.etcdj.server.api.pipeline.UnaryOperation;
-import dev.etcdj.server.consensus.raftnode.LeaderNews;
-import dev.etcdj.server.consensus.raftnode.RaftView;
-import dev.etcdj.server.membership.Member;
-import dev.etcdj.server.statemachine.auth.Permission;
 import java.util.concurrent.TimeUnit;
 
 /// `Maintenance.MoveLeader` (CLUS-105..107): hands leadership to the member that the caller names,

@@ -1,5 +1,7 @@
 package dev.etcdj.server.api.service.maintenance;
 
+import dev.etcdj.core.consensus.raftnode.RaftView;
+import dev.etcdj.core.statemachine.space.StoreSpace;
 import dev.etcdj.mvcc.backend.Backend;
 import dev.etcdj.proto.etcdserverpb.AlarmMember;
 import dev.etcdj.proto.etcdserverpb.AlarmType;
@@ -9,8 +11,6 @@ import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.proto.status.RpcError;
 import dev.etcdj.server.api.pipeline.ServiceContext;
 import dev.etcdj.server.cluster.health.MemberHealth;
-import dev.etcdj.server.consensus.raftnode.RaftView;
-import dev.etcdj.server.statemachine.space.StoreSpace;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;

@@ -1,5 +1,8 @@
 package dev.etcdj.server.api.service.watch;
 
+import dev.etcdj.core.consensus.read.ReadCallback;
+import dev.etcdj.core.statemachine.auth.AuthInfo;
+import dev.etcdj.core.statemachine.wire.WatchReply;
 import dev.etcdj.mvcc.watch.StreamMemory;
 import dev.etcdj.mvcc.watch.WatchMessage;
 import dev.etcdj.mvcc.watch.WatchSpec;
@@ -16,9 +19,6 @@ import dev.etcdj.server.api.pipeline.ServiceContext;
 import dev.etcdj.server.api.pipeline.StreamCall;
 import dev.etcdj.server.api.pipeline.StreamHandler;
 import dev.etcdj.server.api.pipeline.WatchTimes;
-import dev.etcdj.server.consensus.read.ReadCallback;
-import dev.etcdj.server.statemachine.auth.AuthInfo;
-import dev.etcdj.server.statemachine.wire.WatchReply;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 

@@ -1,6 +1,7 @@
 package dev.etcdj.server.api.service.watch;
 
 import com.google.protobuf.ByteString;
+import dev.etcdj.core.statemachine.auth.Permission;
 import dev.etcdj.mvcc.watch.WatchStream;
 import dev.etcdj.proto.etcdserverpb.WatchCreateRequest;
 import dev.etcdj.proto.etcdserverpb.WatchRequest;
@@ -12,7 +13,6 @@ import dev.etcdj.server.api.pipeline.StreamCall;
 import dev.etcdj.server.api.pipeline.StreamHandler;
 import dev.etcdj.server.api.pipeline.StreamLifecycle;
 import dev.etcdj.server.api.pipeline.StreamOperation;
-import dev.etcdj.server.statemachine.auth.Permission;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 

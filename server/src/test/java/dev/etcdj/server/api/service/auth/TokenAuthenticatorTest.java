@@ -4,6 +4,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
+import dev.etcdj.core.consensus.read.ReadCallback;
+import dev.etcdj.core.statemachine.auth.AuthInfo;
 import dev.etcdj.proto.etcdserverpb.InternalAuthenticateRequest;
 import dev.etcdj.proto.etcdserverpb.InternalRaftRequest;
 import dev.etcdj.proto.etcdserverpb.RangeRequest;
@@ -12,8 +14,6 @@ import dev.etcdj.proto.status.RpcError;
 import dev.etcdj.server.api.pipeline.Caller;
 import dev.etcdj.server.api.pipeline.RecordingCall;
 import dev.etcdj.server.api.pipeline.ServiceFixture;
-import dev.etcdj.server.consensus.read.ReadCallback;
-import dev.etcdj.server.statemachine.auth.AuthInfo;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
@@ -98,7 +98,7 @@ class TokenAuthenticatorTest {
     String used = logIn("alice");
     String unused = logIn("alice");
     for (int i = 0; i < 4; i++) {
-      member.machine.advance(200 * dev.etcdj.server.statemachine.apply.Machine.SECOND);
+      member.machine.advance(200 * dev.etcdj.core.statemachine.apply.Machine.SECOND);
       assertEquals(member.now("alice"), who(used, null));
     }
     assertThrows(EtcdException.class, () -> who(unused, null));

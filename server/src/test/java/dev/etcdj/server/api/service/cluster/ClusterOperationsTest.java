@@ -3,6 +3,7 @@ package dev.etcdj.server.api.service.cluster;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import com.google.protobuf.MessageLite;
+import dev.etcdj.core.statemachine.apply.ScriptedRaft;
 import dev.etcdj.proto.etcdserverpb.Member;
 import dev.etcdj.proto.etcdserverpb.MemberAddRequest;
 import dev.etcdj.proto.etcdserverpb.MemberAddResponse;
@@ -17,7 +18,6 @@ import dev.etcdj.server.api.pipeline.Pipeline;
 import dev.etcdj.server.api.pipeline.ServiceFixture;
 import dev.etcdj.server.api.pipeline.TestClient;
 import dev.etcdj.server.api.pipeline.UnaryOperation;
-import dev.etcdj.server.statemachine.apply.ScriptedRaft;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
+import dev.etcdj.core.statemachine.auth.AuthInfo;
 import dev.etcdj.proto.etcdserverpb.InternalRaftRequest;
 import dev.etcdj.proto.etcdserverpb.PutRequest;
 import dev.etcdj.proto.etcdserverpb.RangeRequest;
@@ -22,7 +23,6 @@ import dev.etcdj.server.api.pipeline.ServiceFixture;
 import dev.etcdj.server.api.pipeline.StreamLifecycle;
 import dev.etcdj.server.api.pipeline.StreamTransport;
 import dev.etcdj.server.integration.TestMember;
-import dev.etcdj.server.statemachine.auth.AuthInfo;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.BlockingQueue;

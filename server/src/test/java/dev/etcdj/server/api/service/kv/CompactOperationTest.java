@@ -2,12 +2,12 @@ package dev.etcdj.server.api.service.kv;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import dev.etcdj.core.statemachine.state.ApplyResult;
 import dev.etcdj.mvcc.backend.WriteBatch;
 import dev.etcdj.proto.etcdserverpb.CompactionRequest;
 import dev.etcdj.proto.status.RpcError;
 import dev.etcdj.server.api.pipeline.RecordingCall;
 import dev.etcdj.server.api.pipeline.ServiceFixture;
-import dev.etcdj.server.statemachine.state.ApplyResult;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;

@@ -6,6 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
+import dev.etcdj.core.statemachine.wire.PagedReplies;
+import dev.etcdj.core.statemachine.wire.Replies;
 import dev.etcdj.mvcc.KvStore;
 import dev.etcdj.mvcc.LeaseAttachments;
 import dev.etcdj.mvcc.RangeView;
@@ -27,8 +29,6 @@ import dev.etcdj.server.admission.memory.MemoryPool;
 import dev.etcdj.server.api.grpc.GrpcBytes;
 import dev.etcdj.server.api.pipeline.BigReads;
 import dev.etcdj.server.api.pipeline.RecordingCall;
-import dev.etcdj.server.statemachine.wire.PagedReplies;
-import dev.etcdj.server.statemachine.wire.Replies;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.ArrayList;

@@ -3,6 +3,7 @@ package dev.etcdj.server.api.service.kv;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import com.google.protobuf.ByteString;
+import dev.etcdj.core.statemachine.wire.KeyRanges;
 import dev.etcdj.proto.etcdserverpb.Compare;
 import dev.etcdj.proto.etcdserverpb.DeleteRangeRequest;
 import dev.etcdj.proto.etcdserverpb.PutRequest;
@@ -11,7 +12,6 @@ import dev.etcdj.proto.etcdserverpb.RequestOp;
 import dev.etcdj.proto.etcdserverpb.TxnRequest;
 import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.proto.status.RpcError;
-import dev.etcdj.server.statemachine.wire.KeyRanges;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;

@@ -4,6 +4,8 @@ import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.etcdj.core.consensus.peer.PeerCalls;
+import dev.etcdj.core.statemachine.apply.Machine;
 import dev.etcdj.proto.etcdserverpb.InternalRaftRequest;
 import dev.etcdj.proto.etcdserverpb.LeaseGrantRequest;
 import dev.etcdj.proto.etcdserverpb.LeaseKeepAliveRequest;
@@ -16,8 +18,7 @@ import dev.etcdj.server.api.pipeline.ServiceFixture;
 import dev.etcdj.server.api.pipeline.StreamLifecycle;
 import dev.etcdj.server.api.pipeline.StreamTransport;
 import dev.etcdj.server.api.pipeline.TestClient;
-import dev.etcdj.server.consensus.peer.PeerCalls;
-import dev.etcdj.server.statemachine.apply.Machine;
+import dev.etcdj.server.cluster.reconfig.ChangesFixture;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
@@ -172,7 +173,9 @@ class KeepAliveHandlerTest {
 
   @Test
   void aSlowRoundTripIsNotRepeated() {
-    fixture.machine.memberChanges().add(List.of("http://leader:2380"), false, _ -> {});
+    new ChangesFixture(fixture.machine)
+        .memberChanges()
+        .add(List.of("http://leader:2380"), false, _ -> {});
     fixture.machine.run();
     fixture.machine.membership.members().stream()
         .filter(member -> member.id() != fixture.machine.membership.self())

@@ -33,6 +33,7 @@ import dev.etcdj.server.api.pipeline.StreamLifecycle;
 import dev.etcdj.server.api.pipeline.StreamTransport;
 import dev.etcdj.server.api.service.auth.TokenAuthenticator;
 import dev.etcdj.server.api.service.lock.InProcessClient;
+import dev.etcdj.server.cluster.reconfig.ChangesFixture;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
@@ -551,7 +552,9 @@ final class WatchHandlerTest {
     Client client = new Client(QUIET.toBuilder().setProgressNotify(true));
     Client plain = new Client(QUIET.toBuilder());
     writeBacklog();
-    fixture.machine.memberChanges().add(List.of("http://other:2380"), false, _ -> {});
+    new ChangesFixture(fixture.machine)
+        .memberChanges()
+        .add(List.of("http://other:2380"), false, _ -> {});
     fixture.machine.run();
     fixture.machine.connections = _ -> 1;
     fixture.machine.logShortage = "full";

@@ -1,0 +1,14 @@
+/// Takes requests into the Raft log, and confirms linearizable reads.
+///
+/// To follow a write, read `propose` (builds the entry and waits for its result), then `raftnode`
+/// (the Raft loop). The package `read` implements ReadIndex, and `peer` declares the network.
+///
+/// | thread | does |
+/// |---|---|
+/// | event loops | submit proposals and reads |
+/// | raft-loop | owns the Raft state, and feeds the WAL, the peers and the apply loop |
+/// | timers | runs timeouts |
+@NullMarked
+package dev.etcdj.core.consensus;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,98 @@
+package dev.etcdj.core.consensus.peer;
+
+import dev.etcdj.core.membership.Member;
+import dev.etcdj.core.membership.Membership;
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/// Calls another member on a route that etcd-j adds to etcd's peer protocol. Any thread; never
+/// blocks.
+///
+/// A query names its receiver, because a URL may have passed to another member or cluster:
+///
+/// ```
+/// query = cluster ID, ID of the member that is asked, arguments     8 bytes each, big-endian
+/// ```
+public record MemberCalls(Membership membership, PeerCalls peers) {
+  /// How a call has ended.
+  public sealed interface Reply {}
+
+  /// The member has served the call.
+  public record Served(ByteBuffer body) implements Reply {}
+
+  /// The member does not have the route: it is etcd, or an earlier release.
+  public record Unsupported() implements Reply {}
+
+  /// @param status the HTTP status of a refusal, or 0 if no URL has responded in time
+  public record Failed(int status) implements Reply {}
+
+  /// The voters without this member.
+  public List<Member> otherVoters() {
+    return membership.members().stream()
+        .filter(member -> !member.learner() && member.id() != membership.self())
+        .toList();
+  }
+
+  /// See [PeerCalls#repeatable].
+  public MemberCalls repeatable() {
+    return new MemberCalls(membership, peers.repeatable());
+  }
+
+  /// Posts `body` to any URL of `to`.
+  ///
+  /// @param done is called once, on any thread, and must not block
+  public void post(Member to, String path, byte[] body, long timeoutNanos, Consumer<Reply> done) {
+    peers.post(
+        to.peerUrls(),
+        path,
+        body,
+        timeoutNanos,
+        (status, response) ->
+            done.accept(
+                switch (status) {
+                  case 200 -> new Served(ByteBuffer.wrap(response));
+                  case 404 -> new Unsupported();
+                  default -> new Failed(status);
+                }));
+  }
+
+  /// Posts a query, which the member passes to [#serve]. A query changes nothing, so it is
+  /// repeatable.
+  public void query(
+      Member to, String path, List<Long> arguments, long timeoutNanos, Consumer<Reply> done) {
+    ByteBuffer query = ByteBuffer.allocate(queryBytes(arguments.size()));
+    query.putLong(membership.clusterId()).putLong(to.id());
+    arguments.forEach(query::putLong);
+    repeatable().post(to, path, query.array(), timeoutNanos, done);
+  }
+
+  /// Responds to a query, with 400 if it is malformed or not meant for this member.
+  ///
+  /// @param handler gets the arguments, and returns the response, or null for 503
+  public void serve(
+      byte[] request,
+      int arguments,
+      PeerCalls.Answer answer,
+      Function<ByteBuffer, byte @Nullable []> handler) {
+    ByteBuffer query = ByteBuffer.wrap(request);
+    if (request.length != queryBytes(arguments)
+        || query.getLong() != membership.clusterId()
+        || query.getLong() != membership.self()) {
+      answer.done(400, new byte[0]);
+      return;
+    }
+    byte[] response = handler.apply(query);
+    if (response == null) {
+      answer.done(503, new byte[0]);
+    } else {
+      answer.done(200, response);
+    }
+  }
+
+  private static int queryBytes(int arguments) {
+    return (2 + arguments) * Long.BYTES;
+  }
+}

@@ -1,0 +1,37 @@
+package dev.etcdj.core.consensus.propose;
+
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.IntUnaryOperator;
+
+/// Makes the IDs by which a member recognizes its own requests (RAFT-124): 16 bits of the member
+/// ID, and a counter of 48 bits.
+///
+/// The counter starts at a random value. If it started at the time, a member whose clock was set
+/// back could reuse an ID after a restart, and respond with the result or the read index of an old
+/// request.
+public final class RequestIds {
+  private static final int SUFFIX_BITS = 48;
+  private static final long SUFFIX_MASK = (1L << SUFFIX_BITS) - 1;
+
+  private final long prefix;
+  private final AtomicLong suffix;
+
+  /// @param randomInt returns a random number below its argument
+  public RequestIds(long memberId, IntUnaryOperator randomInt) {
+    int half = SUFFIX_BITS / 2;
+    this.prefix = memberId << SUFFIX_BITS;
+    this.suffix =
+        new AtomicLong(
+            (long) randomInt.applyAsInt(1 << half) << half | randomInt.applyAsInt(1 << half));
+  }
+
+  /// A fresh id. Any thread.
+  public long next() {
+    return prefix | suffix.incrementAndGet() & SUFFIX_MASK;
+  }
+
+  /// The last one that was given, without its prefix.
+  long last() {
+    return suffix.get();
+  }
+}

@@ -1,0 +1,72 @@
+package dev.etcdj.core.consensus.raftnode;
+
+import java.util.Optional;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/// What the log says when the leader changes, in the words for which etcd's logs are searched.
+public final class LeaderNews {
+  private static final Logger LOG = LoggerFactory.getLogger(LeaderNews.class);
+
+  private LeaderNews() {}
+
+  /// The line for a change from `before` to `now`; nothing when the leader is the same.
+  public static Optional<String> of(RaftView before, RaftView now) {
+    if (before.leader() == now.leader()) {
+      return Optional.empty();
+    }
+    String what;
+    if (!now.hasLeader()) {
+      what = "lost leader " + hex(before.leader());
+    } else if (!before.hasLeader()) {
+      what = "elected leader " + hex(now.leader());
+    } else {
+      what = "changed leader from " + hex(before.leader()) + " to " + hex(now.leader());
+    }
+    return Optional.of("raft.node: " + hex(now.self()) + " " + what + " at term " + now.term());
+  }
+
+  /// Logs that this member, the leader, asks `transferee` to take over.
+  public static void transferStarting(long self, long transferee) {
+    LOG.atInfo()
+        .addKeyValue("local-member-id", hex(self))
+        .addKeyValue("current-leader-member-id", hex(self))
+        .addKeyValue("transferee-member-id", hex(transferee))
+        .log("leadership transfer starting");
+  }
+
+  /// Logs that `leader` has taken over from this member.
+  public static void transferFinished(long self, long leader) {
+    LOG.atInfo()
+        .addKeyValue("local-member-id", hex(self))
+        .addKeyValue("old-leader-member-id", hex(self))
+        .addKeyValue("new-leader-member-id", hex(leader))
+        .log("leadership transfer finished");
+  }
+
+  /// Logs that another member leads after this member's transfer.
+  public static void handedOver(RaftView now, TransferReason reason) {
+    (reason.kind() == TransferReason.Kind.DISK ? LOG.atWarn() : LOG.atInfo())
+        .addKeyValue("transferee-id", hex(now.leader()))
+        .addKeyValue("term", now.term())
+        .addKeyValue("reason", reason.text())
+        .log(
+            switch (reason.kind()) {
+              case DISK -> "leadership was handed over, because this member's disk holds writes up";
+              case PRIORITY -> "leadership was handed over to a member of higher priority";
+              case REQUEST, SHUTDOWN, CORRUPTION -> "leadership was handed over";
+            });
+  }
+
+  /// Logs a transfer for which writes have waited an election timeout.
+  static void transferOverdue(long transferee, TransferReason reason) {
+    LOG.atInfo()
+        .addKeyValue("transferee-id", hex(transferee))
+        .addKeyValue("reason", reason.text())
+        .log("leadership transfer did not finish within an election timeout");
+  }
+
+  private static String hex(long id) {
+    return Long.toHexString(id);
+  }
+}

@@ -1,0 +1,237 @@
+package dev.etcdj.core.consensus.raftnode;
+
+import dev.etcdj.proto.check.InvariantViolation;
+import dev.etcdj.proto.check.OwnedBy;
+import dev.etcdj.proto.check.StorageException;
+import dev.etcdj.raft.log.Bytes;
+import dev.etcdj.raft.log.ConfState;
+import dev.etcdj.raft.log.Entry;
+import dev.etcdj.raft.log.LogReader;
+import dev.etcdj.raft.log.MemoryLog;
+import dev.etcdj.raft.log.Snapshot;
+import dev.etcdj.wal.WalReader;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/// The durable log as raft reads it. The newest entries are in a [MemoryLog], and the older ones
+/// only in the WAL (ADR 40).
+///
+/// ```
+/// compacted │ in the WAL: committed │ also in memory: not applied, or not sent │
+///           firstIndex              memory.firstIndex                  lastIndex
+/// ```
+///
+/// The raft loop never waits for the WAL. A request for older entries starts a read and returns
+/// none; raft asks again when the read has ended. The result is handed out once and not cached. If
+/// the read has failed, the log is compacted, so that the follower gets a snapshot.
+///
+/// Invariants: compactedIndex ≤ applied, and compactedIndex < memory.firstIndex.
+@OwnedBy("raft-loop")
+public final class WalLog implements LogReader {
+  private static final Logger LOG = LoggerFactory.getLogger(WalLog.class);
+
+  /// The most reads that are under way or not handed out yet. Further followers wait for a place.
+  private static final int MAX_READS = 4;
+
+  private final MemoryLog memory;
+  private final WalReader wal;
+  private final long readBytes;
+
+  /// By the index of their first entry.
+  private final Map<Long, CompletableFuture<List<Entry>>> reads = new HashMap<>();
+
+  private long compactedIndex;
+  private long compactedTerm;
+  private long applied;
+  private Runnable onLoaded = () -> {};
+  private Supplier<ConfState> confState = () -> ConfState.EMPTY;
+
+  /// @param memory its snapshot is the WAL's newest snapshot record
+  /// @param compactedIndex the index of that snapshot, or a lower one that `wal` holds
+  /// @param applied the index of the last entry that the store holds
+  /// @param readBytes the size of one read
+  public WalLog(
+      MemoryLog memory, WalReader wal, long compactedIndex, long applied, long readBytes) {
+    this.memory = memory;
+    this.wal = wal;
+    this.compactedIndex = compactedIndex;
+    this.compactedTerm =
+        compactedIndex == memory.snapshot().index()
+            ? memory.snapshot().term()
+            : wal.term(compactedIndex);
+    this.applied = applied;
+    this.readBytes = readBytes;
+  }
+
+  /// @param onLoaded runs on any thread when a read has ended
+  /// @param confState gives the configuration as of the last applied entry
+  void connect(Runnable onLoaded, Supplier<ConfState> confState) {
+    this.onLoaded = onLoaded;
+    this.confState = confState;
+  }
+
+  MemoryLog memory() {
+    return memory;
+  }
+
+  /// Returns the index up to which the store has applied the log, or is installing a snapshot.
+  long applied() {
+    return applied;
+  }
+
+  void appliedTo(long index) {
+    applied = Math.max(applied, index);
+  }
+
+  /// Replaces the whole log by a leader's snapshot.
+  void applySnapshot(Snapshot snapshot) {
+    if (memory.applySnapshot(snapshot) == MemoryLog.Change.DONE) {
+      compactedIndex = snapshot.index();
+      compactedTerm = snapshot.term();
+      appliedTo(snapshot.index());
+    }
+  }
+
+  /// Makes a follower that lacks the applied entry at `index` need a snapshot.
+  void compact(long index) {
+    if (index > compactedIndex && term(index) instanceof Term(long term)) {
+      compactedIndex = index;
+      compactedTerm = term;
+      memory.compact(index);
+    }
+  }
+
+  /// Drops the results of reads that raft has not taken, and compacts what the WAL has deleted.
+  void tick() {
+    reads.values().removeIf(CompletableFuture::isDone);
+    compactDeleted();
+  }
+
+  private void compactDeleted() {
+    long oldest = wal.firstIndex();
+    if (oldest > firstIndex()) {
+      // The term before the oldest entry is unknown, so that entry is given up too.
+      compact(Math.min(oldest, applied));
+    }
+  }
+
+  /// Whether a read is under way, or not handed out yet.
+  boolean isReading() {
+    return !reads.isEmpty();
+  }
+
+  @Override
+  public boolean isInMemory(long index) {
+    return index >= memory.firstIndex();
+  }
+
+  @Override
+  public boolean load(long index) {
+    return isInMemory(index) || !loaded(index).isEmpty();
+  }
+
+  @Override
+  public @Nullable List<Entry> entries(long lo, long hi, long maxBytes) {
+    if (isInMemory(lo)) {
+      return memory.entries(lo, hi, maxBytes);
+    }
+    List<Entry> all = lo < firstIndex() ? List.of() : loaded(lo);
+    if (all.isEmpty()) {
+      return lo < firstIndex() ? null : all;
+    }
+    int count = 1;
+    for (long bytes = all.getFirst().size(); count < Math.min(all.size(), hi - lo); count++) {
+      bytes += all.get(count).size();
+      if (bytes > maxBytes) {
+        break;
+      }
+    }
+    reads.remove(lo);
+    if (count < all.size()) {
+      List<Entry> rest = List.copyOf(all.subList(count, all.size()));
+      reads.putIfAbsent(lo + count, CompletableFuture.completedFuture(rest));
+    }
+    return List.copyOf(all.subList(0, count));
+  }
+
+  /// Returns the entries from `index` on if they have been read. Otherwise it starts the read.
+  private List<Entry> loaded(long index) {
+    CompletableFuture<List<Entry>> read = reads.get(index);
+    if (read == null && reads.size() < MAX_READS) {
+      read = wal.readLater(index, memory.firstIndex(), readBytes);
+      reads.put(index, read);
+      var _ = read.whenComplete((_, _) -> onLoaded.run());
+    }
+    if (read == null || !read.isDone()) {
+      return List.of();
+    }
+    if (!read.isCompletedExceptionally() && !read.resultNow().isEmpty()) {
+      return read.resultNow();
+    }
+    reads.remove(index);
+    readFailed(index, read.isCompletedExceptionally() ? read.exceptionNow() : null);
+    return List.of();
+  }
+
+  /// A member that cannot read an entry that it has yet to apply stops.
+  ///
+  /// @param failure null if the entry's segment was deleted
+  private void readFailed(long index, @Nullable Throwable failure) {
+    if (index > applied) {
+      if (failure instanceof StorageException damage) {
+        throw damage;
+      }
+      throw new InvariantViolation("the WAL has lost entry " + index + " before it was applied");
+    }
+    compactDeleted();
+    if (index < firstIndex()) {
+      return;
+    }
+    LOG.atWarn()
+        .addKeyValue("index", index)
+        .addKeyValue("error", failure == null ? "its segment was deleted" : failure.getMessage())
+        .log("cannot read an entry from the WAL; the follower gets a snapshot");
+    compact(applied);
+  }
+
+  @Override
+  public Terms term(long index) {
+    if (isInMemory(index + 1)) {
+      return memory.term(index);
+    }
+    if (index <= compactedIndex) {
+      return index == compactedIndex ? new Term(compactedTerm) : new Compacted();
+    }
+    long term = wal.term(index);
+    return term < 0 ? new Compacted() : new Term(term);
+  }
+
+  @Override
+  public long firstIndex() {
+    return compactedIndex + 1;
+  }
+
+  @Override
+  public long lastIndex() {
+    return memory.lastIndex();
+  }
+
+  @Override
+  public InitialState initialState() {
+    return memory.initialState();
+  }
+
+  /// What is sent for it is the store's contents, which are at least as new.
+  @Override
+  public @Nullable Snapshot snapshot() {
+    return term(applied) instanceof Term(long term)
+        ? new Snapshot(applied, term, confState.get(), Bytes.EMPTY)
+        : null;
+  }
+}

@@ -1,0 +1,97 @@
+package dev.etcdj.core.lease;
+
+import dev.etcdj.core.consensus.propose.Proposer;
+import dev.etcdj.core.consensus.propose.Timers;
+import dev.etcdj.core.statemachine.auth.AuthInfo;
+import dev.etcdj.core.statemachine.state.ApplyResult;
+import dev.etcdj.core.statemachine.state.Command;
+import dev.etcdj.proto.etcdserverpb.InternalRaftRequest;
+import dev.etcdj.proto.etcdserverpb.LeaseCheckpoint;
+import dev.etcdj.proto.etcdserverpb.LeaseCheckpointRequest;
+import dev.etcdj.proto.leasepb.Lease;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BooleanSupplier;
+
+/// Proposes the checkpoints (LEASE-81) and resets (LEASE-54) that are due, on the leader. One entry
+/// is in flight at a time, and what falls due meanwhile shares the next.
+public final class LeaseCheckpointer {
+  private static final long LOOK_NANOS = 500_000_000L;
+  private static final int MOST_PER_ENTRY = 1_000;
+  private static final int MAX_CHECKPOINT_BYTES = 20;
+  private static final int MAX_HEADER_BYTES = 32;
+
+  private final Lessor lessor;
+  private final LeadershipCheck leadership;
+  private final Proposer proposer;
+  private final BooleanSupplier shortLeases;
+  private final int maxPerEntry;
+  private final AtomicBoolean underWay = new AtomicBoolean();
+
+  /// @param shortLeases whether all members accept checkpoints of short leases
+  /// @param maxEntryBytes the size above which the proposer refuses an entry
+  public LeaseCheckpointer(
+      Lessor lessor,
+      LeadershipCheck leadership,
+      Proposer proposer,
+      BooleanSupplier shortLeases,
+      int maxEntryBytes) {
+    this.lessor = lessor;
+    this.leadership = leadership;
+    this.proposer = proposer;
+    this.shortLeases = shortLeases;
+    this.maxPerEntry =
+        Math.clamp((maxEntryBytes - MAX_HEADER_BYTES) / MAX_CHECKPOINT_BYTES, 1, MOST_PER_ENTRY);
+  }
+
+  /// Begins to look from `timers`.
+  public void start(Timers timers) {
+    lessor.onResetDue(this::look);
+    timers.every(
+        LOOK_NANOS,
+        () -> {
+          lessor.checkpointShortLeases(shortLeases.getAsBoolean());
+          look();
+        });
+  }
+
+  void look() {
+    if (lessor.hasCheckpointsDue() && underWay.compareAndSet(false, true)) {
+      leadership.confirm(this::propose, () -> underWay.set(false));
+    }
+  }
+
+  private void propose() {
+    long term = leadership.term();
+    List<Lease> remaining = lessor.takeCheckpoints(maxPerEntry);
+    if (remaining.isEmpty()) {
+      underWay.set(false);
+      if (lessor.hasResetsDue()) {
+        look();
+      }
+      return;
+    }
+    LeaseCheckpointRequest.Builder request = LeaseCheckpointRequest.newBuilder();
+    for (Lease lease : remaining) {
+      request.addCheckpoints(
+          LeaseCheckpoint.newBuilder()
+              .setID(lease.getID())
+              .setRemainingTTL(lease.getRemainingTTL()));
+    }
+    var _ =
+        proposer.proposeAsLeader(
+            new Command.LeaseCheckpoint(remaining),
+            InternalRaftRequest.LEASE_CHECKPOINT_FIELD_NUMBER,
+            request.build().toByteArray(),
+            AuthInfo.NONE,
+            term,
+            result -> {
+              boolean applied = !(result instanceof ApplyResult.Refused);
+              lessor.checkpointsEnded(remaining, applied);
+              underWay.set(false);
+              if (applied && (remaining.size() == maxPerEntry || lessor.hasResetsDue())) {
+                look();
+              }
+            });
+  }
+}

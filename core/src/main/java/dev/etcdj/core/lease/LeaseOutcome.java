@@ -1,0 +1,17 @@
+package dev.etcdj.core.lease;
+
+import dev.etcdj.proto.status.RpcError;
+
+/// The outcome of a keepalive or of a time-to-live query.
+///
+/// @param <T> what the leader says about a lease that exists
+public sealed interface LeaseOutcome<T> {
+  /// The leader has the lease.
+  record Found<T>(T value) implements LeaseOutcome<T> {}
+
+  /// The lease does not exist (LEASE-42, LEASE-63).
+  record NotFound<T>() implements LeaseOutcome<T> {}
+
+  /// No leader can tell now. The request may be repeated.
+  record Unavailable<T>(RpcError why) implements LeaseOutcome<T> {}
+}

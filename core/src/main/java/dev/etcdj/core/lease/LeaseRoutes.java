@@ -1,0 +1,97 @@
+package dev.etcdj.core.lease;
+
+import com.google.protobuf.InvalidProtocolBufferException;
+import dev.etcdj.core.consensus.peer.PeerCalls;
+import dev.etcdj.core.lease.LeaseOutcome.Found;
+import dev.etcdj.core.lease.LeaseOutcome.NotFound;
+import dev.etcdj.core.lease.LeaseOutcome.Unavailable;
+import dev.etcdj.proto.etcdserverpb.LeaseKeepAliveRequest;
+import dev.etcdj.proto.etcdserverpb.LeaseTimeToLiveRequest;
+import dev.etcdj.proto.leasepb.LeaseInternalRequest;
+import dev.etcdj.proto.status.RpcError;
+import java.util.function.BiConsumer;
+import java.util.function.Function;
+
+/// Serves the keepalives and queries that other members forward to the leader (LEASE-90..92). Every
+/// kind of follower repeats a request that has failed. [LeaseMessages] has the formats.
+public record LeaseRoutes(LocalLeader leader) {
+  /// etcd's route for one keepalive.
+  static final String KEEP_ALIVE = "/leases";
+
+  /// etcd's route for a time-to-live query.
+  static final String INTERNAL = "/leases/internal";
+
+  /// The route for many keepalives. Leaders have it from release 0.4.0 on.
+  static final String BATCH = "/members/waiting-renewals";
+
+  /// The batch route that followers up to release 0.4.0 try first. Its response has 0 for each
+  /// lease that was not renewed.
+  static final String OLD_BATCH = "/members/renewals";
+
+  public void addTo(BiConsumer<String, PeerCalls.Handler> routes) {
+    routes.accept(KEEP_ALIVE, this::keepAlive);
+    routes.accept(INTERNAL, this::timeToLive);
+    routes.accept(BATCH, (body, answer) -> batch(body, answer, LeaseMessages::batchCode));
+    routes.accept(
+        OLD_BATCH,
+        (body, answer) -> batch(body, answer, each -> Math.max(0, LeaseMessages.batchCode(each))));
+  }
+
+  private void batch(
+      byte[] body, PeerCalls.Answer answer, Function<LeaseOutcome<Renewal>, Long> code) {
+    if (!LeaseMessages.isBatch(body)) {
+      refuseMalformed(answer);
+      return;
+    }
+    leader.renewAll(
+        LeaseMessages.numbers(body),
+        outcomes -> answer.done(200, LeaseMessages.batch(outcomes.stream().map(code).toList())));
+  }
+
+  private void keepAlive(byte[] body, PeerCalls.Answer answer) {
+    try {
+      long id = LeaseKeepAliveRequest.parseFrom(body).getID();
+      leader.renew(
+          id,
+          outcome ->
+              respond(answer, outcome, it -> LeaseMessages.keepAliveResponse(id, it.ttlSeconds())));
+    } catch (InvalidProtocolBufferException e) {
+      refuseMalformed(answer);
+    }
+  }
+
+  private void timeToLive(byte[] body, PeerCalls.Answer answer) {
+    try {
+      LeaseTimeToLiveRequest query =
+          LeaseInternalRequest.parseFrom(body).getLeaseTimeToLiveRequest();
+      leader.timeToLive(
+          query.getID(),
+          query.getKeys(),
+          outcome ->
+              respond(answer, outcome, it -> LeaseMessages.timeToLiveResponse(query.getID(), it)));
+    } catch (InvalidProtocolBufferException e) {
+      refuseMalformed(answer);
+    }
+  }
+
+  private static <T> void respond(
+      PeerCalls.Answer answer, LeaseOutcome<T> outcome, Function<T, byte[]> encode) {
+    switch (outcome) {
+      case Found<T>(T value) -> answer.done(200, encode.apply(value));
+      case NotFound<T> _ -> answer.done(404, LeaseMessages.text(RpcError.LEASE_NOT_FOUND.text()));
+      case Unavailable<T>(RpcError why) -> answer.done(status(why), LeaseMessages.text(why.text()));
+    }
+  }
+
+  /// LEASE-91
+  private static int status(RpcError why) {
+    if (why == RpcError.TIMEOUT_WAIT_APPLIED_INDEX) {
+      return 408;
+    }
+    return why == RpcError.LEADER_CHANGED ? 500 : 400;
+  }
+
+  private static void refuseMalformed(PeerCalls.Answer answer) {
+    answer.done(400, LeaseMessages.text("error unmarshalling request"));
+  }
+}

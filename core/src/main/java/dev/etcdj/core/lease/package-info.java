@@ -1,0 +1,16 @@
+/// Tracks lease deadlines on the leader, renews leases and revokes the expired ones. Followers
+/// forward renewals to the leader. The set of leases is replicated state, in `LeaseStore`.
+///
+/// To follow a keepalive, read [LeaseRenewals] (finds the leader and retries), `RemoteLeader`
+/// (forwards), [LeaseRoutes], [LocalLeader], [LeadershipCheck] and [Lessor] (the deadlines).
+///
+/// Then read [LeaseExpirer] (proposes an ordinary revoke), [LeaseHandOver] (sends the remaining
+/// times to the next leader), `CheckpointSchedule` and [LeaseCheckpointer] (keep them in the log,
+/// for a leader that dies).
+///
+/// Renewals run on the caller's event loop. Retries and expiry start on the `timers` thread.
+/// Nothing blocks.
+@NullMarked
+package dev.etcdj.core.lease;
+
+import org.jspecify.annotations.NullMarked;

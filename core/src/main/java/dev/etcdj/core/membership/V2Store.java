@@ -1,0 +1,106 @@
+package dev.etcdj.core.membership;
+
+import com.google.gson.JsonArray;
+import com.google.gson.JsonObject;
+import java.nio.charset.StandardCharsets;
+import java.util.Collection;
+import java.util.List;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/// Writes the membership as etcd's v2 store, which is the `data` of a raft snapshot.
+///
+/// etcd 3.6 crashes on a snapshot without this store, and on a later change to a member that the
+/// store lacks. This server never reads it.
+///
+/// ```text
+/// /0/members/<id>/raftAttributes   {"peerURLs":[…],"isLearner":true}
+/// /0/members/<id>/attributes       {"name":…,"clientURLs":[…]}, once the member has started
+/// /0/removed_members/<id>          empty
+/// /0/version                       3.6.0
+/// /1                               the keys of the v2 API: none
+/// ```
+///
+/// Source: etcd 3.6 server/etcdserver/api/membership/storev2.go and v2store/node.go.
+public final class V2Store {
+  private V2Store() {}
+
+  /// The store as JSON.
+  ///
+  /// @param clusterVersion null until it is decided
+  public static byte[] encode(
+      Collection<Member> members, Set<Long> removed, @Nullable String clusterVersion) {
+    JsonObject root = node("/");
+    directory(root, "/0");
+    directory(root, "/1");
+    for (Member member : members) {
+      String path = "/0/members/" + MemberIds.hex(member.id());
+      put(root, path + "/raftAttributes", raftAttributes(member));
+      if (!member.clientUrls().isEmpty()) {
+        put(root, path + "/attributes", attributes(member));
+      }
+    }
+    removed.stream()
+        .sorted()
+        .forEach(id -> put(root, "/0/removed_members/" + MemberIds.hex(id), ""));
+    if (clusterVersion != null) {
+      put(root, "/0/version", clusterVersion);
+    }
+    JsonObject store = new JsonObject();
+    store.add("Root", root);
+    store.addProperty("CurrentVersion", 2);
+    return store.toString().getBytes(StandardCharsets.UTF_8);
+  }
+
+  private static String raftAttributes(Member member) {
+    JsonObject json = new JsonObject();
+    json.add("peerURLs", array(member.peerUrls()));
+    if (member.learner()) {
+      json.addProperty("isLearner", true);
+    }
+    return json.toString();
+  }
+
+  private static String attributes(Member member) {
+    JsonObject json = new JsonObject();
+    json.addProperty("name", member.name());
+    json.add("clientURLs", array(member.clientUrls()));
+    return json.toString();
+  }
+
+  private static JsonArray array(List<String> texts) {
+    JsonArray array = new JsonArray();
+    texts.forEach(array::add);
+    return array;
+  }
+
+  private static void put(JsonObject root, String path, String value) {
+    find(root, path).addProperty("Value", value);
+  }
+
+  /// The children of the node at `path`. A node that has this field is a directory.
+  private static JsonObject directory(JsonObject root, String path) {
+    JsonObject node = path.isEmpty() ? root : find(root, path);
+    if (!node.has("Children")) {
+      node.add("Children", new JsonObject());
+    }
+    return node.getAsJsonObject("Children");
+  }
+
+  /// The node at `path`, which is created with its parents if it is missing.
+  private static JsonObject find(JsonObject root, String path) {
+    int slash = path.lastIndexOf('/');
+    JsonObject siblings = directory(root, path.substring(0, slash));
+    String name = path.substring(slash + 1);
+    if (!siblings.has(name)) {
+      siblings.add(name, node(path));
+    }
+    return siblings.getAsJsonObject(name);
+  }
+
+  private static JsonObject node(String path) {
+    JsonObject node = new JsonObject();
+    node.addProperty("Path", path);
+    return node;
+  }
+}

@@ -1,0 +1,86 @@
+package dev.etcdj.core.node;
+
+import dev.etcdj.core.consensus.peer.PeerCalls;
+import dev.etcdj.core.consensus.propose.Timers;
+import dev.etcdj.core.consensus.raftnode.RaftLoop;
+import dev.etcdj.core.consensus.raftnode.RaftView;
+import dev.etcdj.core.consensus.read.CommittedWait;
+import dev.etcdj.core.lease.LeadershipCheck;
+import dev.etcdj.core.lease.LeaseCheckpointer;
+import dev.etcdj.core.lease.LeaseExpirer;
+import dev.etcdj.core.lease.LeaseHandOver;
+import dev.etcdj.core.lease.LeaseRenewals;
+import dev.etcdj.core.lease.LeaseRoutes;
+import dev.etcdj.core.lease.LocalLeader;
+import java.util.function.BiConsumer;
+import java.util.function.LongSupplier;
+
+/// Assembles the parts of a core that renew, expire, checkpoint and hand over leases.
+final class LeaseTasks {
+  final LeaseRenewals renewals;
+  final LeaseHandOver handOver;
+  final LeaseExpirer expirer;
+  private final LocalLeader leader;
+  private final LeaseCheckpointer checkpointer;
+
+  LeaseTasks(
+      NodeConfig config,
+      RaftLoop raft,
+      StateMachine machine,
+      PeerCalls calls,
+      PeerHealth peers,
+      LongSupplier clock) {
+    long electionNanos = config.timing().electionNanos();
+    LeadershipCheck leadership = new LeadershipCheck(raft, machine.reads());
+    this.leader =
+        new LocalLeader(
+            machine.lessor(),
+            leadership,
+            new CommittedWait(raft, machine.appliedWaits(), machine.timers()),
+            config.requests().fastKeepAlive());
+    this.renewals =
+        new LeaseRenewals(
+            new LeaseRenewals.Limits(config.timing().requestTimeoutNanos(), electionNanos),
+            leader,
+            raft,
+            machine.membership(),
+            calls,
+            machine.timers());
+    this.handOver =
+        new LeaseHandOver(
+            machine.lessor(), machine.membership(), calls, machine.timers(), electionNanos);
+    this.expirer =
+        new LeaseExpirer(
+            machine.lessor(),
+            leadership,
+            machine.proposer(),
+            () -> machine.state().auth().current().member(),
+            config.timing().requestTimeoutNanos());
+    boolean checkpoints = config.timing().leaseCheckpointNanos() != Long.MAX_VALUE;
+    this.checkpointer =
+        new LeaseCheckpointer(
+            machine.lessor(),
+            leadership,
+            machine.proposer(),
+            () -> checkpoints && peers.allAcceptCheckpoints(),
+            config.requests().maxRequestBytes());
+  }
+
+  void start(Timers timers) {
+    expirer.start(timers);
+    checkpointer.start(timers);
+  }
+
+  /// Raft loop.
+  void viewChanged(RaftView before, RaftView now) {
+    handOver.leadershipChanged(now);
+    if (now.leader() != before.leader()) {
+      renewals.leaderChanged();
+    }
+  }
+
+  void addPeerRoutes(BiConsumer<String, PeerCalls.Handler> routes) {
+    new LeaseRoutes(leader).addTo(routes);
+    routes.accept(LeaseHandOver.PATH, handOver::serve);
+  }
+}

@@ -1,0 +1,42 @@
+package dev.etcdj.core.node;
+
+import dev.etcdj.core.statemachine.apply.SnapshotInstaller;
+import dev.etcdj.core.statemachine.state.ReplicatedState;
+import dev.etcdj.mvcc.backend.Backend;
+import dev.etcdj.mvcc.watch.WatchHub;
+import dev.etcdj.raft.log.Entry;
+import dev.etcdj.raft.log.MemoryLog;
+import dev.etcdj.wal.Wal;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.function.BiFunction;
+import java.util.function.LongConsumer;
+
+/// The opened WAL and store of a [Node].
+///
+/// @param file the store's path, for error messages
+/// @param installer returns what replaces the state with a snapshot from the leader
+/// @param onCheckpoint gets the applied index whenever the store is durable up to it
+public record NodeStorage(
+    long memberId,
+    long clusterId,
+    Log log,
+    Backend backend,
+    Path file,
+    BiFunction<ReplicatedState, WatchHub, SnapshotInstaller> installer,
+    LongConsumer onCheckpoint) {
+  /// The Raft log as it was recovered.
+  ///
+  /// @param memory has the hard state, the newest snapshot record and the entries after `applied`
+  /// @param applied the store's consistent index
+  /// @param compactedIndex the WAL holds the entries above this index
+  /// @param appliedChanges the configuration changes after the snapshot record, up to `applied`
+  /// @param firstStart whether this member has never acknowledged an entry
+  public record Log(
+      Wal wal,
+      MemoryLog memory,
+      long applied,
+      long compactedIndex,
+      List<Entry> appliedChanges,
+      boolean firstStart) {}
+}

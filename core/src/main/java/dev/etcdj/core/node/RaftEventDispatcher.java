@@ -1,0 +1,77 @@
+package dev.etcdj.core.node;
+
+import dev.etcdj.core.consensus.raftnode.LeaderNews;
+import dev.etcdj.core.consensus.raftnode.RaftEvents;
+import dev.etcdj.core.consensus.raftnode.RaftView;
+import dev.etcdj.core.consensus.raftnode.TransferReason;
+import dev.etcdj.raft.ReadState;
+import dev.etcdj.raft.trace.TraceSink;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Supplier;
+
+/// Passes the raft loop's events to the parts of a core, and logs and counts leadership
+/// transfers. The parts are built after the raft loop, so they come from suppliers.
+final class RaftEventDispatcher implements RaftEvents {
+  private final TraceSink trace;
+  private final Supplier<StateMachine> machine;
+  private final Supplier<LeaseTasks> leases;
+  private final PeerHealth health;
+  private final Map<TransferReason.Kind, Long> transfers = new ConcurrentHashMap<>();
+
+  RaftEventDispatcher(
+      TraceSink trace,
+      Supplier<StateMachine> machine,
+      Supplier<LeaseTasks> leases,
+      PeerHealth health) {
+    this.trace = trace;
+    this.machine = machine;
+    this.leases = leases;
+    this.health = health;
+  }
+
+  @Override
+  public void changed(RaftView before, RaftView now) {
+    LeaderNews.of(before, now).ifPresent(line -> trace.event(now.self(), now.term(), line));
+    machine.get().changed(before, now);
+    leases.get().viewChanged(before, now);
+  }
+
+  @Override
+  public CompletableFuture<Void> steppedDownFor(long successor) {
+    return leases.get().handOver.send(successor);
+  }
+
+  @Override
+  public boolean canServe(long id) {
+    return health.canServe(id);
+  }
+
+  @Override
+  public boolean isPreferred(long id, long match) {
+    return health.isPreferred(id, match);
+  }
+
+  @Override
+  public void askedToLead(long term) {
+    machine.get().lessor().expectTimesOf(term);
+  }
+
+  @Override
+  public void handedOver(RaftView now, TransferReason reason) {
+    transfers.merge(reason.kind(), 1L, Long::sum);
+    LeaderNews.handedOver(now, reason);
+  }
+
+  @Override
+  public void readStates(List<ReadState> states) {
+    machine.get().readStates(states);
+  }
+
+  /// How often another member took over from this one for that kind of reason. Any thread.
+  long transfers(TransferReason.Kind kind) {
+    return transfers.getOrDefault(kind, 0L);
+  }
+}

@@ -1,0 +1,315 @@
+package dev.etcdj.core.node;
+
+import dev.etcdj.core.consensus.propose.Connections;
+import dev.etcdj.core.consensus.propose.LeaderHistory;
+import dev.etcdj.core.consensus.propose.Proposer;
+import dev.etcdj.core.consensus.propose.RequestIds;
+import dev.etcdj.core.consensus.propose.Timers;
+import dev.etcdj.core.consensus.propose.Waiters;
+import dev.etcdj.core.consensus.raftnode.RaftEvents;
+import dev.etcdj.core.consensus.raftnode.RaftHandle;
+import dev.etcdj.core.consensus.raftnode.RaftView;
+import dev.etcdj.core.consensus.read.AppliedWaits;
+import dev.etcdj.core.consensus.read.CommittedWait;
+import dev.etcdj.core.consensus.read.LinearizableReads;
+import dev.etcdj.core.lease.Lessor;
+import dev.etcdj.core.membership.PeerDirectory;
+import dev.etcdj.core.statemachine.apply.Applier;
+import dev.etcdj.core.statemachine.apply.ApplyListener;
+import dev.etcdj.core.statemachine.apply.ApplyLoop;
+import dev.etcdj.core.statemachine.apply.SnapshotInstaller;
+import dev.etcdj.core.statemachine.space.IndexMemory;
+import dev.etcdj.core.statemachine.space.IndexSpace;
+import dev.etcdj.core.statemachine.space.StoreSpace;
+import dev.etcdj.core.statemachine.state.AlarmStore;
+import dev.etcdj.core.statemachine.state.ClusterMembership;
+import dev.etcdj.core.statemachine.state.LeaseListener;
+import dev.etcdj.core.statemachine.state.LeaseStore;
+import dev.etcdj.core.statemachine.state.ReplicatedState;
+import dev.etcdj.core.statemachine.wire.RaftpbConfChangeCodec;
+import dev.etcdj.mvcc.IndexTooLargeException;
+import dev.etcdj.mvcc.KvStore;
+import dev.etcdj.mvcc.backend.Backend;
+import dev.etcdj.proto.check.StorageException;
+import dev.etcdj.raft.ReadState;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+import java.util.function.IntUnaryOperator;
+import java.util.function.LongSupplier;
+
+/// What a member makes of its log: the replicated state, who applies entries to it, and the ways in
+/// for writes and reads. It knows consensus as a [RaftHandle] alone. Wiring, no logic of its own.
+///
+/// Its owner drives [#applyLoop] and [#timers], and passes on what raft tells.
+public final class StateMachine implements RaftEvents {
+  private static final long READ_RETRY_NANOS = 500_000_000L;
+
+  private final Lessor lessor;
+  private final ReplicatedState state;
+  private final RequestIds ids;
+  private final Waiters waiters;
+  private final StoreSpace space;
+  private final Applier applier;
+  private final ApplyLoop applyLoop;
+  private final Timers timers;
+  private final LeaderHistory leaderHistory;
+  private final Proposer proposer;
+  private final AppliedWaits appliedWaits;
+  private final LinearizableReads reads;
+  private final CommittedWait committedWait;
+  private final Listener listener;
+
+  /// Whose it is.
+  ///
+  /// @param randomInt draws the first request ID
+  public record Identity(long member, long cluster, IntUnaryOperator randomInt) {}
+
+  /// Where its state lies.
+  ///
+  /// @param file the store, for messages
+  /// @param openKv opens the keys over `backend`, attached to the given leases
+  /// @param installer puts a leader's snapshot in force
+  /// @param logDisk what the disk of the log lacks
+  public record Storage(
+      Backend backend,
+      Path file,
+      Function<LeaseStore, KvStore> openKv,
+      Function<ReplicatedState, SnapshotInstaller> installer,
+      StoreSpace.LogDisk logDisk) {}
+
+  /// Its way to the other members.
+  ///
+  /// @param directory is told who they are
+  /// @param connections which of them were in touch, and since when
+  public record Others(RaftHandle raft, PeerDirectory directory, Connections connections) {}
+
+  /// What drives it.
+  ///
+  /// @param nanoClock monotonic
+  /// @param wakeApply tells the driver of the apply loop that there is work
+  /// @param wakeTimers and that of the timers
+  public record Drive(LongSupplier nanoClock, Runnable wakeApply, Runnable wakeTimers) {}
+
+  /// Is told what happens in a state machine.
+  public interface Listener {
+    /// Puts something between the leases and whoever follows their changes.
+    default LeaseListener leases(LeaseListener next) {
+      return next;
+    }
+
+    /// Times the entries that are applied.
+    default ApplyListener applied() {
+      return ApplyListener.NONE;
+    }
+
+    /// This member leads and has applied the first entry of its term. Apply loop.
+    default void termBegan() {}
+  }
+
+  public StateMachine(
+      NodeConfig config,
+      NodeLimits limits,
+      Identity identity,
+      Storage storage,
+      Others others,
+      Drive drive,
+      Listener listener) {
+    this.listener = listener;
+    LongSupplier clock = drive.nanoClock();
+    RaftHandle raft = others.raft();
+    long electionNanos = config.timing().electionNanos();
+
+    LeaseStore leases =
+        new LeaseStore(LeaseStore.minTtlSeconds(TimeUnit.NANOSECONDS.toMillis(electionNanos)));
+    this.lessor =
+        new Lessor(
+            leases,
+            () -> applier().appliedIndex(),
+            clock,
+            electionNanos,
+            config.timing().leaseCheckpointNanos());
+    leases.listen(listener.leases(lessor));
+    ClusterMembership membership =
+        new ClusterMembership(
+            identity.member(),
+            identity.cluster(),
+            config.requests().maxLearners(),
+            others.directory());
+    if (config.role().replica()) {
+      membership.serveAsReplica();
+    }
+    this.state =
+        new ReplicatedState(
+            storage.backend(),
+            leases,
+            new AlarmStore(),
+            membership,
+            () -> openKv(storage, leases, limits));
+
+    this.ids = new RequestIds(identity.member(), identity.randomInt());
+    this.waiters = new Waiters(ids, limits.requests().proposals());
+    this.space =
+        new StoreSpace(
+            state,
+            storage.file(),
+            storage.logDisk(),
+            config.requests().quotaBackendBytes(),
+            new IndexSpace(
+                () -> state.kv().indexBytes() + leases.heapBytes(),
+                membership,
+                limits.index().bytes(),
+                limits.index().maxBytes()),
+            this::raiseNoSpace,
+            drive.wakeApply());
+    this.applier =
+        new Applier(
+            state,
+            raft::applyConfChange,
+            new RaftpbConfChangeCodec(),
+            waiters,
+            space,
+            this::termBegan,
+            listener.applied());
+    this.applyLoop =
+        new ApplyLoop(
+            applier,
+            storage.installer().apply(state),
+            space::mayApply,
+            limits.queues().apply(),
+            drive.wakeApply());
+
+    this.timers = new Timers(clock, drive.wakeTimers());
+    this.leaderHistory = new LeaderHistory(clock);
+    this.proposer =
+        new Proposer(
+            new Proposer.Limits(
+                config.requests().maxRequestBytes(),
+                config.timing().requestTimeoutNanos(),
+                electionNanos),
+            raft,
+            membership,
+            waiters,
+            leaderHistory,
+            others.connections(),
+            clock);
+    this.appliedWaits = new AppliedWaits(applier::appliedIndex);
+    applyLoop.onApplied(appliedWaits::applied);
+    this.reads =
+        new LinearizableReads(
+            new LinearizableReads.Limits(
+                READ_RETRY_NANOS, config.timing().requestTimeoutNanos(), limits.requests().reads()),
+            raft,
+            membership,
+            ids,
+            appliedWaits,
+            applier::appliedTerm,
+            clock);
+    this.committedWait = new CommittedWait(raft, appliedWaits, timers);
+  }
+
+  private static KvStore openKv(Storage storage, LeaseStore leases, NodeLimits limits) {
+    try {
+      return storage.openKv().apply(leases);
+    } catch (IndexTooLargeException e) {
+      String need = IndexMemory.of(storage.backend()).describe(limits.index().bytes());
+      throw new StorageException(storage.file(), -1, need, e);
+    }
+  }
+
+  /// Begins to watch over the requests that wait.
+  public void start() {
+    proposer.start(timers);
+    reads.start(timers);
+  }
+
+  /// Refuses requests from now on, and those that wait. Any thread.
+  public void stop() {
+    proposer.stop();
+    reads.stop();
+  }
+
+  @Override
+  public void changed(RaftView before, RaftView now) {
+    leaderHistory.changed(now);
+    lessor.leadershipChanged(now);
+    if (now.leaderChanges() != before.leaderChanges()) {
+      reads.leaderChanged();
+    }
+  }
+
+  @Override
+  public void readStates(List<ReadState> states) {
+    states.forEach(reads::onReadState);
+  }
+
+  private void raiseNoSpace(Runnable then) {
+    proposer.raiseNoSpace(then);
+  }
+
+  /// The first entry of a leader's term is applied. Apply loop.
+  private void termBegan(long term) {
+    proposer.termBegan(term);
+    reads.termBegan();
+    if (lessor.termBegan(term)) {
+      listener.termBegan();
+    }
+  }
+
+  public Lessor lessor() {
+    return lessor;
+  }
+
+  public ReplicatedState state() {
+    return state;
+  }
+
+  public ClusterMembership membership() {
+    return state.membership();
+  }
+
+  public RequestIds ids() {
+    return ids;
+  }
+
+  public Waiters waiters() {
+    return waiters;
+  }
+
+  public StoreSpace space() {
+    return space;
+  }
+
+  public Applier applier() {
+    return applier;
+  }
+
+  public ApplyLoop applyLoop() {
+    return applyLoop;
+  }
+
+  public Timers timers() {
+    return timers;
+  }
+
+  public LeaderHistory leaderHistory() {
+    return leaderHistory;
+  }
+
+  public Proposer proposer() {
+    return proposer;
+  }
+
+  public AppliedWaits appliedWaits() {
+    return appliedWaits;
+  }
+
+  public LinearizableReads reads() {
+    return reads;
+  }
+
+  public CommittedWait committedWait() {
+    return committedWait;
+  }
+}

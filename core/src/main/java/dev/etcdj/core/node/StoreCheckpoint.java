@@ -1,0 +1,48 @@
+package dev.etcdj.core.node;
+
+import dev.etcdj.core.consensus.raftnode.Checkpoint;
+import dev.etcdj.core.consensus.raftnode.Checkpointer;
+import dev.etcdj.core.statemachine.apply.ApplyLoop;
+import dev.etcdj.core.statemachine.state.ClusterMembership;
+import dev.etcdj.mvcc.backend.Backend;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.LongConsumer;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+
+/// Makes the store durable at a point that the apply loop has reached: the commit that follows
+/// covers at least that point.
+record StoreCheckpoint(
+    Supplier<ApplyLoop> applyLoop,
+    Backend backend,
+    LongConsumer onCheckpoint,
+    Supplier<ClusterMembership> membership,
+    NodeListener listener,
+    LongSupplier nanoClock)
+    implements Checkpointer {
+  @Override
+  public CompletableFuture<Checkpoint> checkpoint() {
+    long began = nanoClock.getAsLong();
+    return applyLoop
+        .get()
+        .atBoundary(
+            point ->
+                new Checkpoint(
+                    point.index(),
+                    point.term(),
+                    ClusterMembership.confState(membership.get().members())))
+        .thenCompose(checkpoint -> commit(checkpoint, began));
+  }
+
+  private CompletableFuture<Checkpoint> commit(Checkpoint checkpoint, long began) {
+    long collected = nanoClock.getAsLong();
+    return backend
+        .commit()
+        .thenApply(
+            _ -> {
+              onCheckpoint.accept(checkpoint.index());
+              listener.snapshotSaved(collected - began, nanoClock.getAsLong() - collected);
+              return checkpoint;
+            });
+  }
+}

@@ -1,0 +1,25 @@
+package dev.etcdj.core.refusal;
+
+import dev.etcdj.proto.status.EtcdException;
+import dev.etcdj.proto.status.RpcError;
+
+/// A refusal, with the reason that the metric needs.
+public final class OverloadedException extends EtcdException {
+  private static final long serialVersionUID = 1L;
+
+  private final RefusalReason reason;
+
+  OverloadedException(RefusalReason reason, RpcError error) {
+    super(error.code(), error.text());
+    this.reason = reason;
+  }
+
+  OverloadedException(RefusalReason reason, String text) {
+    super(RpcError.REQUEST_TOO_MANY_REQUESTS.code(), text);
+    this.reason = reason;
+  }
+
+  public RefusalReason reason() {
+    return reason;
+  }
+}

@@ -1,0 +1,12 @@
+/// Decides whether a user has permission for a request.
+///
+/// Read in this order: [AuthInfo] (the caller), [Permission] (what a request needs), [Permissions]
+/// (what each operation on keys needs), [AuthState] (holds users and roles, and decides), then
+/// `UserRights` and `GrantedKeys`. Authentication is in `api.login`, and changes to users and roles
+/// are in `state`.
+///
+/// All classes are immutable values or functions, so any thread may use them.
+@NullMarked
+package dev.etcdj.core.statemachine.auth;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,145 @@
+package dev.etcdj.core.statemachine.state;
+
+import com.google.common.collect.Comparators;
+import com.google.protobuf.ByteString;
+import com.google.protobuf.UnsafeByteOperations;
+import dev.etcdj.mvcc.KvStore;
+import java.nio.ByteBuffer;
+import java.util.Arrays;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.ConcurrentHashMap;
+
+/// Records which key is attached to which lease. Not thread-safe.
+///
+/// Kubernetes keeps an hour of events on leases, which is millions of keys. Maps would need several
+/// objects for each key, and the garbage collector would visit all of them in every marking cycle.
+///
+/// Invariant: both sets hold the same pairs, and a key is in at most one pair.
+final class AttachedKeys {
+  /// Each entry is the key's length, the key and the lease ID. The length keeps a key from matching
+  /// the entries of longer keys.
+  private final PackedSet byKey = new PackedSet();
+
+  /// Each entry is the lease ID and the key.
+  private final PackedSet byLease = new PackedSet();
+
+  /// @param deletionBytes the heap that apply needs to delete the keys
+  private record Sums(long keys, long deletionBytes) {
+    static final Sums NONE = new Sums(0, 0);
+  }
+
+  /// For each lease that has keys. [#withMostKeys] reads it while it changes.
+  private final Map<Long, Sums> sumsByLease = new ConcurrentHashMap<>();
+
+  private long bytes;
+
+  /// The heap that all keys take.
+  long bytes() {
+    return bytes;
+  }
+
+  /// The heap that apply needs to delete the keys of `lease`.
+  long deletionBytesOf(long lease) {
+    return sumsByLease.getOrDefault(lease, Sums.NONE).deletionBytes;
+  }
+
+  long countOf(long lease) {
+    return sumsByLease.getOrDefault(lease, Sums.NONE).keys;
+  }
+
+  /// Returns the `limit` leases with the most keys, the largest first. Unlike the other methods,
+  /// any thread may call it at any time.
+  List<Long> withMostKeys(int limit) {
+    Comparator<Map.Entry<Long, Sums>> fewerKeys =
+        Comparator.comparingLong(lease -> lease.getValue().keys);
+    return sumsByLease.entrySet().stream().collect(Comparators.greatest(limit, fewerKeys)).stream()
+        .map(Map.Entry::getKey)
+        .toList();
+  }
+
+  /// Returns the bytes with which all keys of `lease` begin. The lease must have a key.
+  ByteString commonPrefixOf(long lease) {
+    // Entries are in unsigned order, in which -1 is the last ID.
+    byte[] next = lease == -1 ? null : leaseEntry(lease + 1, ByteString.EMPTY);
+    byte[] first = Objects.requireNonNull(byLease.ceiling(leaseEntry(lease, ByteString.EMPTY)));
+    int mismatch = Arrays.mismatch(first, Objects.requireNonNull(byLease.lower(next)));
+    int end = mismatch < 0 ? first.length : mismatch;
+    return UnsafeByteOperations.unsafeWrap(first, Long.BYTES, end - Long.BYTES);
+  }
+
+  /// @param sign 1 for a key that comes, -1 for one that goes
+  private void count(long lease, ByteString key, int sign) {
+    bytes += sign * LeaseStore.heapBytesOfKey(key.size());
+    Sums before = sumsByLease.getOrDefault(lease, Sums.NONE);
+    if (before.keys + sign == 0) {
+      sumsByLease.remove(lease);
+    } else {
+      long deletionBytes = before.deletionBytes + sign * KvStore.deletionHeapBytes(1, key.size());
+      sumsByLease.put(lease, new Sums(before.keys + sign, deletionBytes));
+    }
+  }
+
+  /// Attaches `key` to `lease` and to no other; 0 detaches it.
+  void attach(ByteString key, long lease) {
+    long before = leaseOf(key);
+    if (before == lease) {
+      return;
+    }
+    if (before != 0) {
+      byKey.remove(keyEntry(key, before));
+      byLease.remove(leaseEntry(before, key));
+      count(before, key, -1);
+    }
+    if (lease != 0) {
+      byKey.add(keyEntry(key, lease));
+      byLease.add(leaseEntry(lease, key));
+      count(lease, key, 1);
+    }
+  }
+
+  /// Returns the lease of `key`, or 0 if it has none.
+  long leaseOf(ByteString key) {
+    List<byte[]> found = byKey.isEmpty() ? List.of() : byKey.suffixes(keyPrefix(key, 0).array());
+    return found.isEmpty() ? 0 : ByteBuffer.wrap(found.getFirst()).getLong();
+  }
+
+  /// Returns the keys of `lease` in byte order.
+  List<ByteString> keysOf(long lease) {
+    return wrap(byLease.suffixes(leaseEntry(lease, ByteString.EMPTY)));
+  }
+
+  /// Detaches the keys of `lease`, and returns them in byte order.
+  List<ByteString> detachAll(long lease) {
+    List<ByteString> keys = wrap(byLease.removeAll(leaseEntry(lease, ByteString.EMPTY)));
+    // Removing the last entry of a block moves no bytes.
+    for (ByteString key : keys.reversed()) {
+      byKey.remove(keyEntry(key, lease));
+      bytes -= LeaseStore.heapBytesOfKey(key.size());
+    }
+    sumsByLease.remove(lease);
+    return keys;
+  }
+
+  private static List<ByteString> wrap(List<byte[]> keys) {
+    return keys.stream().map(UnsafeByteOperations::unsafeWrap).toList();
+  }
+
+  private static ByteBuffer keyPrefix(ByteString key, int spareBytes) {
+    ByteBuffer prefix = ByteBuffer.allocate(Integer.BYTES + key.size() + spareBytes);
+    key.copyTo(prefix.putInt(key.size()));
+    return prefix;
+  }
+
+  private static byte[] keyEntry(ByteString key, long lease) {
+    return keyPrefix(key, Long.BYTES).putLong(lease).array();
+  }
+
+  private static byte[] leaseEntry(long lease, ByteString key) {
+    ByteBuffer entry = ByteBuffer.allocate(Long.BYTES + key.size());
+    key.copyTo(entry.putLong(lease));
+    return entry.array();
+  }
+}

@@ -1,0 +1,381 @@
+package dev.etcdj.core.statemachine.state;
+
+import com.google.protobuf.ByteString;
+import dev.etcdj.core.statemachine.auth.AuthState;
+import dev.etcdj.proto.authpb.Permission;
+import dev.etcdj.proto.authpb.Role;
+import dev.etcdj.proto.authpb.User;
+import dev.etcdj.proto.authpb.UserAddOptions;
+import dev.etcdj.proto.status.RpcError;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+
+/// One command on users and roles: from the state before to the state after, with what has changed
+/// in between. Touches nothing itself, so a refusal, which is thrown, leaves nothing behind.
+final class AuthChange {
+  /// Names are ordered by their bytes, which is the order of their code points.
+  private static final Comparator<String> NAMES =
+      Comparator.comparing(
+          ByteString::copyFromUtf8, ByteString.unsignedLexicographicalComparator());
+
+  private static final Comparator<ByteString> KEYS = ByteString.unsignedLexicographicalComparator();
+  private static final ByteString ZERO = ByteString.copyFrom(new byte[1]);
+
+  private final AuthState before;
+  private final long index;
+  private final long kvRevision;
+  private final Set<String> changedUsers = new TreeSet<>();
+  private final Set<String> changedRoles = new TreeSet<>();
+
+  // What the state after is made of; the maps are copies once something in them changes.
+  private boolean enabled;
+  private long revision;
+  private Map<String, User> users;
+  private Map<String, Role> roles;
+  private boolean usersCopied;
+  private boolean rolesCopied;
+
+  // For the listener.
+  private @Nullable String loggedOut;
+  private boolean allLoggedOut;
+  private ApplyResult.@Nullable LoggedIn loggedIn;
+
+  /// @param index of the entry, which makes tokens unique (AUTH-55)
+  AuthChange(AuthState before, long index, long kvRevision) {
+    this.before = before;
+    this.index = index;
+    this.kvRevision = kvRevision;
+    this.enabled = before.enabled();
+    this.revision = before.revision();
+    this.users = before.users();
+    this.roles = before.roles();
+  }
+
+  /// The state after; the one before when nothing has changed.
+  AuthState after() {
+    boolean same = enabled == before.enabled() && revision == before.revision();
+    return same ? before : new AuthState(enabled, revision, users, roles);
+  }
+
+  /// Names of the users that were added, changed or deleted.
+  Set<String> changedUsers() {
+    return changedUsers;
+  }
+
+  /// Names of the roles that were added, changed or deleted.
+  Set<String> changedRoles() {
+    return changedRoles;
+  }
+
+  void tell(AuthListener listener) {
+    if (loggedIn != null && !loggedIn.token().isEmpty()) {
+      listener.loggedIn(loggedIn.user(), loggedIn.token());
+    } else if (loggedOut != null) {
+      listener.loggedOut(loggedOut);
+    } else if (allLoggedOut) {
+      listener.allLoggedOut();
+    }
+  }
+
+  ApplyResult execute(AuthCommand command) {
+    return switch (command) {
+      case AuthCommand.Enable _ -> enable();
+      case AuthCommand.Disable _ -> disable();
+      case AuthCommand.Status _ -> new ApplyResult.AuthStatus(kvRevision, enabled, revision);
+      case AuthCommand.Authenticate login -> authenticate(login);
+      case AuthCommand.UserAdd add -> addUser(add);
+      case AuthCommand.UserDelete delete -> deleteUser(delete.name());
+      case AuthCommand.UserChangePassword change -> changePassword(change);
+      case AuthCommand.UserGrantRole grant -> grantRole(grant.user(), grant.role());
+      case AuthCommand.UserRevokeRole revoke -> revokeRole(revoke.user(), revoke.role());
+      case AuthCommand.UserGet get -> names(user(get.name()).getRolesList());
+      case AuthCommand.UserList _ -> names(users.keySet().stream().sorted(NAMES).toList());
+      case AuthCommand.RoleAdd add -> addRole(add.name());
+      case AuthCommand.RoleDelete delete -> deleteRole(delete.name());
+      case AuthCommand.RoleGet get -> permissions(role(get.name()));
+      case AuthCommand.RoleList _ -> names(roles.keySet().stream().sorted(NAMES).toList());
+      case AuthCommand.RoleGrantPermission grant -> grant(grant.role(), grant.permission());
+      case AuthCommand.RoleRevokePermission revoke -> revoke(revoke);
+    };
+  }
+
+  // ---- the switch, and logins -------------------------------------------------------------------
+
+  /// AUTH-5: the role object `root` need not exist.
+  private ApplyResult enable() {
+    if (!enabled) {
+      User root = users.get(AuthState.ROOT);
+      if (root == null) {
+        throw RpcError.ROOT_USER_NOT_EXIST.exception();
+      }
+      if (!root.getRolesList().contains(AuthState.ROOT)) {
+        throw RpcError.ROOT_ROLE_NOT_EXIST.exception();
+      }
+      enabled = true;
+    }
+    return done();
+  }
+
+  /// AUTH-6.
+  private ApplyResult disable() {
+    if (enabled) {
+      enabled = false;
+      allLoggedOut = true;
+      revision++;
+    }
+    return done();
+  }
+
+  /// AUTH-50: the proposing member has seen the password, but the user may have changed since.
+  private ApplyResult authenticate(AuthCommand.Authenticate login) {
+    if (!enabled) {
+      throw RpcError.AUTH_NOT_ENABLED.exception();
+    }
+    User user = users.get(login.user());
+    if (user == null) {
+      throw RpcError.AUTH_FAILED.exception();
+    }
+    if (user.getOptions().getNoPassword()) {
+      throw RpcError.NO_PASSWORD_USER.exception();
+    }
+    String token = login.tokenPrefix().isEmpty() ? "" : login.tokenPrefix() + "." + index;
+    loggedIn = new ApplyResult.LoggedIn(kvRevision, login.user(), revision, token);
+    return loggedIn;
+  }
+
+  // ---- users ------------------------------------------------------------------------------------
+
+  private ApplyResult addUser(AuthCommand.UserAdd add) {
+    if (add.name().isEmpty()) {
+      throw RpcError.USER_EMPTY.exception();
+    }
+    if (users.containsKey(add.name())) {
+      throw RpcError.USER_ALREADY_EXIST.exception();
+    }
+    User.Builder user =
+        User.newBuilder()
+            .setName(ByteString.copyFromUtf8(add.name()))
+            // Stored even when it says nothing.
+            .setOptions(UserAddOptions.newBuilder().setNoPassword(add.noPassword()));
+    if (!add.noPassword()) {
+      user.setPassword(stored(add.passwordHash()));
+    }
+    return put(user.build());
+  }
+
+  /// AUTH-14.
+  private ApplyResult deleteUser(String name) {
+    if (enabled && name.equals(AuthState.ROOT)) {
+      throw RpcError.INVALID_AUTH_MGMT.exception();
+    }
+    var _ = user(name);
+    copyOfUsers().remove(name);
+    changedUsers.add(name);
+    loggedOut = name;
+    return changed();
+  }
+
+  /// AUTH-15.
+  private ApplyResult changePassword(AuthCommand.UserChangePassword change) {
+    User user = user(change.name());
+    loggedOut = change.name();
+    return user.getOptions().getNoPassword()
+        ? put(user)
+        : put(user.toBuilder().setPassword(stored(change.passwordHash())).build());
+  }
+
+  /// No member writes an entry without a hash; etcd has this answer for one.
+  private static ByteString stored(@Nullable ByteString passwordHash) {
+    if (passwordHash == null) {
+      throw RpcError.NO_PASSWORD_USER.exception();
+    }
+    return passwordHash;
+  }
+
+  /// AUTH-17.
+  private ApplyResult grantRole(String name, String role) {
+    User user = user(name);
+    if (!role.equals(AuthState.ROOT) && !roles.containsKey(role)) {
+      throw RpcError.ROLE_NOT_FOUND.exception();
+    }
+    if (user.getRolesList().contains(role)) {
+      return done();
+    }
+    List<String> all = new ArrayList<>(user.getRolesList());
+    all.add(role);
+    all.sort(NAMES);
+    return put(user.toBuilder().clearRoles().addAllRoles(all).build());
+  }
+
+  /// AUTH-18.
+  private ApplyResult revokeRole(String name, String role) {
+    if (enabled && name.equals(AuthState.ROOT) && role.equals(AuthState.ROOT)) {
+      throw RpcError.INVALID_AUTH_MGMT.exception();
+    }
+    User user = user(name);
+    if (!user.getRolesList().contains(role)) {
+      throw RpcError.ROLE_NOT_GRANTED.exception();
+    }
+    return put(without(user, role));
+  }
+
+  private static User without(User user, String role) {
+    List<String> left = user.getRolesList().stream().filter(held -> !held.equals(role)).toList();
+    return user.toBuilder().clearRoles().addAllRoles(left).build();
+  }
+
+  private User user(String name) {
+    User user = users.get(name);
+    if (user == null) {
+      throw RpcError.USER_NOT_FOUND.exception();
+    }
+    return user;
+  }
+
+  private ApplyResult put(User user) {
+    String name = user.getName().toStringUtf8();
+    copyOfUsers().put(name, user);
+    changedUsers.add(name);
+    return changed();
+  }
+
+  private Map<String, User> copyOfUsers() {
+    if (!usersCopied) {
+      users = new HashMap<>(users);
+      usersCopied = true;
+    }
+    return users;
+  }
+
+  // ---- roles ------------------------------------------------------------------------------------
+
+  private ApplyResult addRole(String name) {
+    if (name.isEmpty()) {
+      throw RpcError.ROLE_EMPTY.exception();
+    }
+    if (roles.containsKey(name)) {
+      throw RpcError.ROLE_ALREADY_EXIST.exception();
+    }
+    return put(Role.newBuilder().setName(ByteString.copyFromUtf8(name)).build());
+  }
+
+  /// AUTH-21.
+  private ApplyResult deleteRole(String name) {
+    if (enabled && name.equals(AuthState.ROOT)) {
+      throw RpcError.INVALID_AUTH_MGMT.exception();
+    }
+    var _ = role(name);
+    copyOfRoles().remove(name);
+    changedRoles.add(name);
+    for (User user : before.users().values()) {
+      if (user.getRolesList().contains(name)) {
+        String holder = user.getName().toStringUtf8();
+        copyOfUsers().put(holder, without(user, name));
+        changedUsers.add(holder);
+      }
+    }
+    return changed();
+  }
+
+  /// AUTH-24..26.
+  private ApplyResult grant(String name, @Nullable Permission permission) {
+    if (permission == null) {
+      throw RpcError.PERMISSION_NOT_GIVEN.exception();
+    }
+    if (!isValid(permission.getKey(), permission.getRangeEnd())) {
+      throw RpcError.INVALID_AUTH_MGMT.exception();
+    }
+    Role role = role(name);
+    List<Permission> all = new ArrayList<>(role.getKeyPermissionList());
+    int at = 0;
+    while (at < all.size() && KEYS.compare(all.get(at).getKey(), permission.getKey()) < 0) {
+      at++;
+    }
+    if (at < all.size() && isSame(all.get(at), permission.getKey(), permission.getRangeEnd())) {
+      all.set(at, all.get(at).toBuilder().setPermType(permission.getPermType()).build());
+    } else {
+      all.add(permission);
+      all.sort(Comparator.comparing(Permission::getKey, KEYS));
+    }
+    return put(role.toBuilder().clearKeyPermission().addAllKeyPermission(all).build());
+  }
+
+  private static boolean isValid(ByteString key, ByteString rangeEnd) {
+    return !key.isEmpty()
+        && (rangeEnd.isEmpty() || rangeEnd.equals(ZERO) || KEYS.compare(key, rangeEnd) < 0);
+  }
+
+  private static boolean isSame(Permission permission, ByteString key, ByteString rangeEnd) {
+    return permission.getKey().equals(key) && permission.getRangeEnd().equals(rangeEnd);
+  }
+
+  /// AUTH-27.
+  private ApplyResult revoke(AuthCommand.RoleRevokePermission revoke) {
+    Role role = role(revoke.role());
+    List<Permission> left =
+        role.getKeyPermissionList().stream()
+            .filter(permission -> !isSame(permission, revoke.key(), revoke.rangeEnd()))
+            .toList();
+    if (left.size() == role.getKeyPermissionCount()) {
+      throw RpcError.PERMISSION_NOT_GRANTED.exception();
+    }
+    return put(role.toBuilder().clearKeyPermission().addAllKeyPermission(left).build());
+  }
+
+  private Role role(String name) {
+    Role role = roles.get(name);
+    if (role == null) {
+      throw RpcError.ROLE_NOT_FOUND.exception();
+    }
+    return role;
+  }
+
+  private ApplyResult put(Role role) {
+    String name = role.getName().toStringUtf8();
+    copyOfRoles().put(name, role);
+    changedRoles.add(name);
+    return changed();
+  }
+
+  private Map<String, Role> copyOfRoles() {
+    if (!rolesCopied) {
+      roles = new HashMap<>(roles);
+      rolesCopied = true;
+    }
+    return roles;
+  }
+
+  // ---- answers ----------------------------------------------------------------------------------
+
+  private ApplyResult changed() {
+    revision++;
+    return done();
+  }
+
+  private ApplyResult done() {
+    return new ApplyResult.AuthDone(kvRevision);
+  }
+
+  private ApplyResult names(List<String> names) {
+    return new ApplyResult.Names(kvRevision, names);
+  }
+
+  /// AUTH-22: the role `root` may do everything, whatever is stored.
+  private ApplyResult permissions(Role role) {
+    List<Permission> permissions =
+        role.getName().toStringUtf8().equals(AuthState.ROOT)
+            ? List.of(
+                Permission.newBuilder()
+                    .setPermType(Permission.Type.READWRITE)
+                    .setRangeEnd(ZERO)
+                    .build())
+            : role.getKeyPermissionList();
+    return new ApplyResult.RolePermissions(kvRevision, permissions);
+  }
+}

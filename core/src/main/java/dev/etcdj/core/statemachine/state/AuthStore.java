@@ -1,0 +1,117 @@
+package dev.etcdj.core.statemachine.state;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.InvalidProtocolBufferException;
+import com.google.protobuf.MessageLite;
+import com.google.protobuf.Parser;
+import dev.etcdj.core.statemachine.auth.AuthState;
+import dev.etcdj.mvcc.backend.Bucket;
+import dev.etcdj.mvcc.backend.ReadView;
+import dev.etcdj.mvcc.backend.WriteBatch;
+import dev.etcdj.mvcc.schema.NamedRows;
+import dev.etcdj.mvcc.schema.RowKeys;
+import dev.etcdj.proto.authpb.Role;
+import dev.etcdj.proto.authpb.User;
+import dev.etcdj.proto.check.InvariantViolation;
+import java.util.HashMap;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/// The users and roles in force, replicated and stored (AUTH-1). Changed by the apply loop, read by
+/// any thread: a reader takes the state as it is and keeps a consistent view of it.
+public final class AuthStore implements StatePart {
+  private static final byte[] ON = {1};
+  private static final byte[] OFF = {0};
+
+  // Replaced as a whole by the apply loop, read by rpc threads.
+  private volatile AuthState current = AuthState.INITIAL;
+
+  /// Set while the member is put together, before the apply loop runs.
+  private AuthListener listener = AuthListener.NONE;
+
+  /// Tells `changes` who logs in and out from now on. Before the apply loop runs.
+  public void listen(AuthListener changes) {
+    listener = changes;
+  }
+
+  /// What is in force now.
+  public AuthState current() {
+    return current;
+  }
+
+  @Override
+  public void load(ReadView view) {
+    byte[] enabled = view.get(Bucket.AUTH, RowKeys.authEnabled());
+    byte[] revision = view.get(Bucket.AUTH, RowKeys.authRevision());
+    Map<String, User> users = new HashMap<>();
+    NamedRows.forEach(
+        view,
+        Bucket.AUTH_USERS,
+        (name, row) -> users.put(name.toStringUtf8(), parse(User.parser(), row)));
+    Map<String, Role> roles = new HashMap<>();
+    NamedRows.forEach(
+        view,
+        Bucket.AUTH_ROLES,
+        (name, row) -> roles.put(name.toStringUtf8(), parse(Role.parser(), row)));
+    current =
+        new AuthState(
+            enabled != null && enabled.length == 1 && enabled[0] == 1,
+            revision == null ? AuthState.INITIAL.revision() : RowKeys.authRevision(revision),
+            users,
+            roles);
+    // The tokens of before are not in the store (AUTH-58).
+    listener.allLoggedOut();
+  }
+
+  private static <T> T parse(Parser<T> parser, byte[] row) {
+    try {
+      return parser.parseFrom(row);
+    } catch (InvalidProtocolBufferException e) {
+      throw new InvariantViolation("a row of users or roles does not decode: " + e);
+    }
+  }
+
+  /// Executes a command. Apply loop only.
+  ///
+  /// @param index of its entry
+  /// @param kvRevision for the header of the answer
+  /// @throws dev.etcdj.proto.status.EtcdException why it is refused; nothing has changed then
+  ApplyResult apply(AuthCommand command, long index, long kvRevision, WriteBatch batch) {
+    AuthChange change = new AuthChange(current, index, kvRevision);
+    ApplyResult result = change.execute(command);
+    AuthState after = change.after();
+    AuthLog.applied(command, current, after);
+    if (after != current) {
+      write(current, after, change, batch);
+      current = after;
+    }
+    change.tell(listener);
+    return result;
+  }
+
+  private static void write(
+      AuthState before, AuthState after, AuthChange change, WriteBatch batch) {
+    if (before.enabled() != after.enabled()) {
+      batch.put(Bucket.AUTH, RowKeys.authEnabled(), after.enabled() ? ON : OFF);
+    }
+    if (before.revision() != after.revision()) {
+      batch.put(Bucket.AUTH, RowKeys.authRevision(), RowKeys.authRevisionValue(after.revision()));
+    }
+    for (String name : change.changedUsers()) {
+      write(Bucket.AUTH_USERS, name, after.users().get(name), batch);
+    }
+    for (String name : change.changedRoles()) {
+      write(Bucket.AUTH_ROLES, name, after.roles().get(name), batch);
+    }
+  }
+
+  private static void write(
+      Bucket bucket, String name, @Nullable MessageLite row, WriteBatch batch) {
+    ByteString key = ByteString.copyFromUtf8(name);
+    if (row == null) {
+      NamedRows.delete(batch, bucket, key);
+    } else {
+      NamedRows.put(batch, bucket, key, row.toByteArray());
+    }
+  }
+}

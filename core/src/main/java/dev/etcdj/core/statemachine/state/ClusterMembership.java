@@ -1,0 +1,412 @@
+package dev.etcdj.core.statemachine.state;
+
+import dev.etcdj.core.membership.Member;
+import dev.etcdj.core.membership.MemberIds;
+import dev.etcdj.core.membership.MemberJson;
+import dev.etcdj.core.membership.Membership;
+import dev.etcdj.core.membership.PeerDirectory;
+import dev.etcdj.core.membership.V2Store;
+import dev.etcdj.mvcc.backend.Bucket;
+import dev.etcdj.mvcc.backend.ReadView;
+import dev.etcdj.mvcc.backend.WriteBatch;
+import dev.etcdj.mvcc.schema.Meta;
+import dev.etcdj.proto.membershippb.ClusterMemberAttrSetRequest;
+import dev.etcdj.proto.membershippb.ClusterVersionSetRequest;
+import dev.etcdj.proto.status.EtcdException;
+import dev.etcdj.proto.status.RpcError;
+import dev.etcdj.raft.confchange.ConfChange;
+import dev.etcdj.raft.log.Bytes;
+import dev.etcdj.raft.log.ConfState;
+import java.nio.charset.StandardCharsets;
+import java.util.Collection;
+import java.util.HashSet;
+import java.util.List;
+import java.util.NavigableMap;
+import java.util.Set;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.slf4j.spi.LoggingEventBuilder;
+
+/// The member records, kept in buckets `members`, `members_removed` and `cluster`.
+///
+/// One writer, the apply loop; readers take all records with one volatile read.
+/// Invariant: an id is never both a member and removed.
+public final class ClusterMembership implements Membership, StatePart {
+  private static final Logger LOG = LoggerFactory.getLogger(ClusterMembership.class);
+  private static final byte[] CLUSTER_VERSION = utf8("clusterVersion");
+
+  /// @param list the members once more, because every linearizable read asks for it
+  private record Records(
+      NavigableMap<Long, Member> members,
+      List<Member> list,
+      Set<Long> removed,
+      @Nullable String clusterVersion) {
+    Records(
+        NavigableMap<Long, Member> members, Set<Long> removed, @Nullable String clusterVersion) {
+      this(members, List.copyOf(members.values()), removed, clusterVersion);
+    }
+  }
+
+  private final long self;
+  private final long clusterId;
+  private final int fallbackMaxLearners;
+  private final PeerDirectory directory;
+  // Written by the apply loop, read by any thread.
+  private volatile Records records;
+
+  /// As the records say. Every request asks.
+  private volatile boolean learner;
+
+  // Set before any other thread runs.
+  private boolean wantsReplica;
+
+  /// Knows of nobody until it is loaded.
+  ///
+  /// @param fallbackMaxLearners the limit for an entry that carries none. Its proposer was etcd or
+  ///     a release before 0.5.0, which leave the check to each member's own flag (CLUS-72).
+  /// @param directory told of every member that comes, changes its URLs or goes
+  public ClusterMembership(
+      long self, long clusterId, int fallbackMaxLearners, PeerDirectory directory) {
+    this.self = self;
+    this.clusterId = clusterId;
+    this.fallbackMaxLearners = fallbackMaxLearners;
+    this.directory = directory;
+    this.records = new Records(new TreeMap<>(Long::compareUnsigned), Set.of(), null);
+  }
+
+  /// Makes this member a replica for as long as it is no voter. No entry is applied differently.
+  public void serveAsReplica() {
+    wantsReplica = true;
+  }
+
+  /// As in [StatePart] (RAFT-155).
+  @Override
+  public void load(ReadView view) {
+    Records before = records;
+    replace(read(view));
+    for (long id : before.members.keySet()) {
+      if (!records.members.containsKey(id)) {
+        directory.memberRemoved(id);
+      }
+    }
+    records.members.forEach((id, member) -> directory.memberAt(id, member.peerUrls()));
+  }
+
+  /// The members that `view` shows, ascending by id.
+  public static List<Member> members(ReadView view) {
+    return read(view).list;
+  }
+
+  /// The present records as a [V2Store].
+  public byte[] v2Store() {
+    Records now = records;
+    return V2Store.encode(now.list, now.removed, now.clusterVersion);
+  }
+
+  /// Whether `view` shows that `id` was removed for good.
+  public static boolean isRemoved(long id, ReadView view) {
+    return view.get(Bucket.MEMBERS_REMOVED, utf8(MemberIds.hex(id))) != null;
+  }
+
+  /// Makes `batch` replace the records that `view` shows by those of a new cluster.
+  public static void replaceAll(ReadView view, Collection<Member> members, WriteBatch batch) {
+    for (Bucket bucket : List.of(Bucket.MEMBERS, Bucket.MEMBERS_REMOVED)) {
+      view.scan(
+          bucket,
+          new byte[0],
+          null,
+          (key, _) -> {
+            batch.delete(bucket, key);
+            return true;
+          });
+    }
+    for (Member member : members) {
+      batch.put(Bucket.MEMBERS, utf8(MemberIds.hex(member.id())), MemberJson.encode(member));
+    }
+    Meta.putConfState(batch, StoredJson.confState(confState(members)));
+  }
+
+  /// The configuration that the records describe (RAFT-126).
+  public static ConfState confState(Collection<Member> members) {
+    return new ConfState(
+        members.stream().filter(m -> !m.learner()).map(Member::id).toList(),
+        members.stream().filter(Member::learner).map(Member::id).toList(),
+        List.of(),
+        List.of(),
+        false);
+  }
+
+  @Override
+  public long self() {
+    return self;
+  }
+
+  @Override
+  public long clusterId() {
+    return clusterId;
+  }
+
+  @Override
+  public List<Member> members() {
+    return records.list;
+  }
+
+  @Override
+  public @Nullable Member member(long id) {
+    return records.members.get(id);
+  }
+
+  @Override
+  public boolean isLearner() {
+    return learner;
+  }
+
+  /// A member that joins replays the log before it finds itself in the records.
+  @Override
+  public boolean isReplica() {
+    return wantsReplica && (learner || member(self) == null);
+  }
+
+  @Override
+  public boolean isRemoved(long id) {
+    return records.removed.contains(id);
+  }
+
+  @Override
+  public boolean hasRemovedAny() {
+    return !records.removed.isEmpty();
+  }
+
+  @Override
+  public @Nullable String clusterVersion() {
+    return records.clusterVersion;
+  }
+
+  /// What came of a committed change.
+  ///
+  /// @param effective the change to put into force in raft: the given one, or one that does nothing
+  ///     when it is refused (RAFT-125)
+  /// @param refusal null when the change was made
+  public record Applied(ConfChange effective, @Nullable EtcdException refusal) {}
+
+  /// Applies a committed change to the member records, writing to `batch`. Apply loop only.
+  public Applied apply(ConfChange change, WriteBatch batch) {
+    ConfChange.Single single = change.changes().getFirst();
+    MemberJson.Context context =
+        change.context().isEmpty()
+            ? new MemberJson.Context(
+                new Member(single.nodeId(), "", List.of(), List.of(), false), false)
+            : MemberJson.decodeContext(change.context().unsafeArray());
+    RpcError refusal = refusal(single, context);
+    if (refusal != null) {
+      return new Applied(nothing(change), refusal.exception());
+    }
+    switch (single.kind()) {
+      case ADD_NODE, ADD_LEARNER_NODE -> {
+        Member known = records.members.get(single.nodeId());
+        put(
+            context.promote() && known != null
+                ? new Member(known.id(), known.name(), known.peerUrls(), known.clientUrls(), false)
+                : context.member(),
+            batch);
+        String id = MemberIds.hex(single.nodeId());
+        if (context.promote()) {
+          changeLine().addKeyValue("promoted-member-id", id).log("promote member");
+        } else {
+          changeLine()
+              .addKeyValue("added-peer-id", id)
+              .addKeyValue("added-peer-peer-urls", context.member().peerUrls())
+              .addKeyValue("added-peer-is-learner", context.member().learner())
+              .log("added member");
+        }
+      }
+      case UPDATE_NODE -> {
+        Member known = records.members.get(single.nodeId());
+        if (known != null) {
+          put(
+              new Member(
+                  known.id(),
+                  known.name(),
+                  context.member().peerUrls(),
+                  known.clientUrls(),
+                  known.learner()),
+              batch);
+          changeLine()
+              .addKeyValue("updated-remote-peer-id", MemberIds.hex(known.id()))
+              .addKeyValue("updated-remote-peer-urls", context.member().peerUrls())
+              .addKeyValue("updated-remote-peer-is-learner", known.learner())
+              .log("updated member");
+        }
+      }
+      case REMOVE_NODE -> {
+        Member known = records.members.get(single.nodeId());
+        remove(single.nodeId(), batch);
+        changeLine()
+            .addKeyValue("removed-remote-peer-id", MemberIds.hex(single.nodeId()))
+            .addKeyValue("removed-remote-peer-urls", known == null ? List.of() : known.peerUrls())
+            .log("removed member");
+      }
+    }
+    return new Applied(change, null);
+  }
+
+  private LoggingEventBuilder changeLine() {
+    return LOG.atInfo()
+        .addKeyValue("cluster-id", MemberIds.hex(clusterId))
+        .addKeyValue("local-member-id", MemberIds.hex(self));
+  }
+
+  /// The change that [#apply] gave is in force in raft. Only now is a removed member left alone:
+  /// what raft had for it before tells it that the removal is committed. Apply loop only.
+  void inForce(ConfChange effective) {
+    for (ConfChange.Single single : effective.changes()) {
+      if (single.kind() == ConfChange.Kind.REMOVE_NODE && single.nodeId() != 0) {
+        directory.memberRemoved(single.nodeId());
+      }
+    }
+  }
+
+  /// CLUS-70. Null when the change may be made.
+  private @Nullable RpcError refusal(ConfChange.Single single, MemberJson.Context context) {
+    long id = single.nodeId();
+    if (records.removed.contains(id)) {
+      return RpcError.MEMBER_NOT_FOUND;
+    }
+    Member known = records.members.get(id);
+    return switch (single.kind()) {
+      case ADD_NODE, ADD_LEARNER_NODE -> {
+        if (context.promote()) {
+          yield known == null
+              ? RpcError.MEMBER_NOT_FOUND
+              : known.learner() ? null : RpcError.MEMBER_NOT_LEARNER;
+        }
+        if (known != null) {
+          yield RpcError.MEMBER_EXIST;
+        }
+        if (urlInUse(context.member().peerUrls(), id)) {
+          yield RpcError.PEER_URL_EXIST;
+        }
+        int maxLearners = context.maxLearners().orElse(fallbackMaxLearners);
+        yield context.member().learner() && learners() + 1 > maxLearners
+            ? RpcError.TOO_MANY_LEARNERS
+            : null;
+      }
+      // Two removals may both have been proposed while two voters were left.
+      case REMOVE_NODE ->
+          known == null
+              ? RpcError.MEMBER_NOT_FOUND
+              : isLastVoter(known) ? RpcError.MEMBER_NOT_ENOUGH_STARTED : null;
+      case UPDATE_NODE -> {
+        if (known == null) {
+          yield RpcError.MEMBER_NOT_FOUND;
+        }
+        yield urlInUse(context.member().peerUrls(), id) ? RpcError.PEER_URL_EXIST : null;
+      }
+    };
+  }
+
+  private boolean isLastVoter(Member member) {
+    return !member.learner() && records.members.size() - learners() == 1;
+  }
+
+  private boolean urlInUse(List<String> urls, long except) {
+    return records.members.values().stream()
+        .filter(member -> member.id() != except)
+        .anyMatch(member -> member.peerUrls().stream().anyMatch(urls::contains));
+  }
+
+  private long learners() {
+    return records.members.values().stream().filter(Member::learner).count();
+  }
+
+  private static ConfChange nothing(ConfChange change) {
+    return ConfChange.single(change.changes().getFirst().kind(), 0, change.id(), Bytes.EMPTY);
+  }
+
+  /// Sets name and client URLs of a member that has started (RAFT-160). Apply loop only.
+  public void apply(ClusterMemberAttrSetRequest request, WriteBatch batch) {
+    Member known = records.members.get(request.getMemberID());
+    if (known == null) {
+      return;
+    }
+    put(
+        new Member(
+            known.id(),
+            request.getMemberAttributes().getName(),
+            known.peerUrls(),
+            request.getMemberAttributes().getClientUrlsList(),
+            known.learner()),
+        batch);
+  }
+
+  /// Sets the cluster version. Apply loop only.
+  public void apply(ClusterVersionSetRequest request, WriteBatch batch) {
+    batch.put(Bucket.CLUSTER, CLUSTER_VERSION, utf8(request.getVer()));
+    LOG.atInfo()
+        .addKeyValue("cluster-version", request.getVer())
+        .log(
+            records.clusterVersion == null
+                ? "set initial cluster version"
+                : "updated cluster version");
+    replace(new Records(records.members, records.removed, request.getVer()));
+  }
+
+  private void put(Member member, WriteBatch batch) {
+    batch.put(Bucket.MEMBERS, utf8(MemberIds.hex(member.id())), MemberJson.encode(member));
+    NavigableMap<Long, Member> members = copyOf(records.members);
+    members.put(member.id(), member);
+    replace(new Records(members, records.removed, records.clusterVersion));
+    directory.memberAt(member.id(), member.peerUrls());
+  }
+
+  private void remove(long id, WriteBatch batch) {
+    byte[] key = utf8(MemberIds.hex(id));
+    batch.delete(Bucket.MEMBERS, key);
+    batch.put(Bucket.MEMBERS_REMOVED, key.clone(), utf8("removed"));
+    NavigableMap<Long, Member> members = copyOf(records.members);
+    members.remove(id);
+    Set<Long> removed = new HashSet<>(records.removed);
+    removed.add(id);
+    replace(new Records(members, removed, records.clusterVersion));
+  }
+
+  private void replace(Records now) {
+    records = now;
+    learner = Membership.super.isLearner();
+  }
+
+  private static Records read(ReadView view) {
+    NavigableMap<Long, Member> members = new TreeMap<>(Long::compareUnsigned);
+    Set<Long> removed = new HashSet<>();
+    view.scan(
+        Bucket.MEMBERS,
+        new byte[0],
+        null,
+        (key, value) -> {
+          Member member = MemberJson.decode(value);
+          members.put(member.id(), member);
+          return true;
+        });
+    view.scan(
+        Bucket.MEMBERS_REMOVED,
+        new byte[0],
+        null,
+        (key, value) -> {
+          removed.add(Long.parseUnsignedLong(new String(key, StandardCharsets.UTF_8), 16));
+          return true;
+        });
+    byte[] version = view.get(Bucket.CLUSTER, CLUSTER_VERSION);
+    return new Records(
+        members, removed, version == null ? null : new String(version, StandardCharsets.UTF_8));
+  }
+
+  private static NavigableMap<Long, Member> copyOf(NavigableMap<Long, Member> members) {
+    return new TreeMap<>(members);
+  }
+
+  private static byte[] utf8(String text) {
+    return text.getBytes(StandardCharsets.UTF_8);
+  }
+}

@@ -1,0 +1,55 @@
+package dev.etcdj.core.statemachine.state;
+
+import dev.etcdj.core.statemachine.auth.Permission;
+import dev.etcdj.core.statemachine.auth.Permissions;
+
+/// What apply asks for before it executes a command (KV-23, AUTH-44): users and roles may have
+/// changed since it was proposed. Members of etcd ask for the same and no more; a difference would
+/// make members differ.
+final class CommandPermissions {
+  private CommandPermissions() {}
+
+  static Permission of(Command command) {
+    return switch (command) {
+      case Command.Put put -> Permissions.of(put.op());
+      case Command.DeleteRange delete -> Permissions.of(delete.op());
+      case Command.Txn txn -> Permissions.of(txn.txn());
+      case Command.Range range -> Permissions.of(range.query());
+      case Command.LeaseRevoke revoke -> new Permission.WriteLease(revoke.id());
+      case Command.Auth auth -> of(auth.request());
+      case Command.Compact _,
+          Command.LeaseGrant _,
+          Command.LeaseCheckpoint _,
+          Command.Alarm _,
+          Command.MemberAttributes _,
+          Command.ClusterVersion _,
+          Command.Downgrade _,
+          Command.Nothing _,
+          Command.Invalid _ ->
+          Permission.NOTHING;
+    };
+  }
+
+  /// AUTH-60.
+  private static Permission of(AuthCommand command) {
+    return switch (command) {
+      case AuthCommand.Status _, AuthCommand.Authenticate _ -> Permission.NOTHING;
+      case AuthCommand.UserGet get -> new Permission.RootOrUser(get.name());
+      case AuthCommand.RoleGet get -> new Permission.RootOrHolder(get.name());
+      case AuthCommand.Enable _,
+          AuthCommand.Disable _,
+          AuthCommand.UserAdd _,
+          AuthCommand.UserDelete _,
+          AuthCommand.UserChangePassword _,
+          AuthCommand.UserGrantRole _,
+          AuthCommand.UserRevokeRole _,
+          AuthCommand.UserList _,
+          AuthCommand.RoleAdd _,
+          AuthCommand.RoleDelete _,
+          AuthCommand.RoleList _,
+          AuthCommand.RoleGrantPermission _,
+          AuthCommand.RoleRevokePermission _ ->
+          Permission.ROOT;
+    };
+  }
+}

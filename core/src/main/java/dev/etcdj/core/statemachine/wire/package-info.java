@@ -1,0 +1,17 @@
+/// Encodes and decodes log entries, commands and responses.
+///
+/// Read in this order: [Commands] (turns a request into a command), [EntryEncoder] and
+/// [EntryDecoder] (normal entries), `V2Requests` (entries of etcd 3.5), [RaftpbConfChangeCodec]
+/// (membership changes), [Replies] and [WatchReply] (responses made of stored bytes),
+/// [ResponseHeaders].
+///
+/// The package starts no threads. Its classes are immutable values or functions, except
+/// [KeyRanges], which belongs to one caller.
+///
+/// Invariants: stored key-values are sent without being parsed. A request is proposed with the
+/// bytes that the client sent, so every member decodes the same request. [LeaseGrants] is an
+/// exception: it adds the proposer's decision.
+@NullMarked
+package dev.etcdj.core.statemachine.wire;
+
+import org.jspecify.annotations.NullMarked;

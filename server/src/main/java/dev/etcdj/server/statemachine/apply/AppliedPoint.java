@@ -1,4 +1,0 @@
-package dev.etcdj.server.statemachine.apply;
-
-/// A place in the log up to which everything is applied.
-public record AppliedPoint(long index, long term) {}
