@@ -273,8 +273,9 @@ public final class Node implements AutoCloseable {
     leaseTasks.addPeerRoutes(routes);
   }
 
-  public NodeConfig config() {
-    return config;
+  /// What [NodeServices] are built from.
+  public NodeServices.Parts serviceParts() {
+    return new NodeServices.Parts(config, raft, machine, watches, leaseTasks.renewals);
   }
 
   public RaftLoop raft() {

@@ -2,10 +2,6 @@ package dev.etcdj.server.admission;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
-import dev.etcdj.proto.etcdserverpb.RequestOp;
-import dev.etcdj.proto.etcdserverpb.TxnRequest;
-import java.util.List;
-import org.jspecify.annotations.Nullable;
 
 /// Who causes a piece of work: the user, and the first segments of the key.
 ///
@@ -33,41 +29,6 @@ public record Flow(String user, ByteString prefix) {
   /// The flow of a request for `key`. It does not keep `key` in the heap.
   public static Flow of(String user, ByteString key) {
     return new Flow(user, copy(key, prefixLength(key, MAX_SEGMENTS)));
-  }
-
-  /// The key that decides the flow of a transaction: that of its first write, or else that of its
-  /// first read or comparison. It is empty if the transaction has none of them.
-  public static ByteString keyOf(TxnRequest txn) {
-    ByteString key = firstKey(txn, true);
-    if (key == null) {
-      key = firstKey(txn, false);
-    }
-    if (key != null) {
-      return key;
-    }
-    return txn.getCompareCount() > 0 ? txn.getCompare(0).getKey() : ByteString.EMPTY;
-  }
-
-  private static @Nullable ByteString firstKey(TxnRequest txn, boolean write) {
-    ByteString key = firstKey(txn.getSuccessList(), write);
-    return key != null ? key : firstKey(txn.getFailureList(), write);
-  }
-
-  private static @Nullable ByteString firstKey(List<RequestOp> ops, boolean write) {
-    for (RequestOp op : ops) {
-      ByteString key =
-          switch (op.getRequestCase()) {
-            case REQUEST_PUT -> op.getRequestPut().getKey();
-            case REQUEST_DELETE_RANGE -> op.getRequestDeleteRange().getKey();
-            case REQUEST_RANGE -> write ? null : op.getRequestRange().getKey();
-            case REQUEST_TXN -> firstKey(op.getRequestTxn(), write);
-            case REQUEST_NOT_SET -> null;
-          };
-      if (key != null) {
-        return key;
-      }
-    }
-    return null;
   }
 
   /// The length of the first `segments` segments of `key`, or of all if it has fewer. A slash at

@@ -1,6 +1,7 @@
 package dev.etcdj.server.admission;
 
 import com.google.protobuf.ByteString;
+import dev.etcdj.core.pipeline.FlowControl;
 import dev.etcdj.proto.check.OwnedBy;
 import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.server.admission.memory.MemoryPool;
@@ -15,13 +16,15 @@ import org.jspecify.annotations.Nullable;
 /// [Admission#streamMessages], where the streams of one key get no turn while they hold more than
 /// is left for other keys.
 @OwnedBy("event-loop")
-public final class StreamMessages implements Waiter {
+public final class StreamMessages implements FlowControl, Waiter {
   /// What this class needs of its call.
   public interface Stream {
     /// The key that it watches or lists.
     ByteString key();
 
     Flow flow(ByteString key);
+
+    boolean hasEnded();
 
     /// Whether the transport has room.
     boolean isReady();
@@ -71,10 +74,11 @@ public final class StreamMessages implements Waiter {
     this.call = call;
   }
 
-  /// Reserves memory for a message that is about to be made.
-  ///
-  /// @return false if the stream has to wait for [Stream#onMemory]
+  @Override
   public boolean reserve(long bytes) {
+    if (call.hasEnded()) {
+      return false;
+    }
     if (bytes <= Admission.UNCOUNTED_BYTES || bytes <= creditBytes) {
       return true;
     }
@@ -120,6 +124,7 @@ public final class StreamMessages implements Waiter {
 
   /// Whether several messages may share one write. While memory is short, a client that does not
   /// read gets one message and not a batch.
+  @Override
   public boolean mayBatch() {
     return leftOf(4) > 0;
   }
@@ -152,7 +157,7 @@ public final class StreamMessages implements Waiter {
     if (call.isReady()) {
       call.onMemory();
     } else {
-      releaseCredit();
+      releaseUnused();
     }
   }
 
@@ -161,34 +166,35 @@ public final class StreamMessages implements Waiter {
     call.failed(why);
   }
 
-  /// A message is on its way to the transport.
-  public void add(int bytes) {
+  @Override
+  public void beforeWrite(int bytes) {
     long used = bytes <= Admission.UNCOUNTED_BYTES ? 0 : Math.min(bytes, creditBytes);
     creditBytes -= used;
     uncountedBytes += bytes - used;
     unread |= used > 0;
   }
 
-  /// The messages of [#add] are with the transport.
-  public void written() {
+  @Override
+  public void afterWrite() {
     long bytes = uncountedBytes;
     uncountedBytes = 0;
     if (bytes <= Admission.UNCOUNTED_BYTES && !unread && creditBytes == 0) {
       return;
     }
     if (call.isReady()) {
-      drained();
+      onDrained();
       return;
     }
     if (!unread) {
-      releaseCredit();
+      releaseUnused();
     }
     pool.add(Use.STREAM_MESSAGES, bytes);
     countedBytes += bytes;
   }
 
   /// The transport has room again. Credit that is left stays, for the fragments that follow.
-  public void drained() {
+  @Override
+  public void onDrained() {
     unread = false;
     if (creditBytes <= Admission.UNCOUNTED_BYTES && !waiting) {
       release();
@@ -201,8 +207,8 @@ public final class StreamMessages implements Waiter {
     }
   }
 
-  /// Gives back what was reserved and not used.
-  public void releaseCredit() {
+  @Override
+  public void releaseUnused() {
     if (creditBytes == 0) {
       return;
     }

@@ -3,7 +3,7 @@ package dev.etcdj.server.member;
 import dev.etcdj.server.admission.RequestMemory;
 import dev.etcdj.server.api.gateway.Gateway;
 import dev.etcdj.server.api.grpc.GrpcServices;
-import dev.etcdj.server.api.pipeline.Pipeline;
+import dev.etcdj.server.api.service.Services;
 import dev.etcdj.server.api.service.maintenance.StatusReporter;
 import dev.etcdj.server.cluster.health.MemberHealth;
 import dev.etcdj.server.config.Feature;
@@ -74,7 +74,7 @@ final class ClientListener implements AutoCloseable {
       ServerConfig config,
       ClientSockets sockets,
       Tls tls,
-      Pipeline pipeline,
+      Services rpcs,
       GrpcServices services,
       StatusReporter status,
       Versions versions,
@@ -91,7 +91,7 @@ final class ClientListener implements AutoCloseable {
     this.services = services;
     this.metrics = metrics;
     this.tracers = tracers;
-    this.memory = pipeline.admission().requests();
+    this.memory = rpcs.admission().requests();
     this.router =
         new Router(new WebAccess(config.http().corsOrigins(), config.http().hostWhitelist()));
     boolean withholds = config.cluster().autoJoin().enabled() || config.auth().file() != null;
@@ -114,7 +114,7 @@ final class ClientListener implements AutoCloseable {
       router.add("POST", "/debug/jfr", recordings.route());
     }
     if (config.http().gateway()) {
-      new Gateway(pipeline, config.limits().maxRequestBytes(), metrics.grpc()).addTo(router);
+      new Gateway(rpcs, config.limits().maxRequestBytes(), metrics.grpc()).addTo(router);
     }
   }
 

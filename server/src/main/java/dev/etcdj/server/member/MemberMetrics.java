@@ -14,11 +14,12 @@ import dev.etcdj.mvcc.KvStore;
 import dev.etcdj.mvcc.StoreEvent;
 import dev.etcdj.mvcc.StoreMetrics;
 import dev.etcdj.mvcc.backend.CommitTimes;
+import dev.etcdj.mvcc.watch.WatchHub;
 import dev.etcdj.proto.etcdserverpb.AlarmMember;
 import dev.etcdj.raft.message.ReadConfirmation;
 import dev.etcdj.server.admission.Admission;
 import dev.etcdj.server.admission.memory.MemoryBudget;
-import dev.etcdj.server.api.pipeline.ServiceContext;
+import dev.etcdj.server.member.core.MemberCore;
 import dev.etcdj.server.member.core.TaskCounters;
 import dev.etcdj.server.observability.metrics.Histogram;
 import dev.etcdj.server.observability.metrics.Metrics;
@@ -63,21 +64,20 @@ final class MemberMetrics implements WalWriter.WalMetrics, StoreMetrics {
     readsRefused = server.requestDuration.with("Range", "false");
   }
 
-  void bind(
-      RaftLoop raft,
-      StateMachine machine,
-      ServiceContext services,
-      TaskCounters tasks,
-      MemoryBudget memory) {
+  void bind(MemberCore core, MemoryBudget memory) {
+    RaftLoop raft = core.raft();
+    StateMachine machine = core.machine();
+    WatchHub watches = core.node().watches();
+    TaskCounters tasks = core.counters();
     ServerMetrics server = metrics.server();
-    server.sheddingClients.bind(() -> services.state().health().shedsClients() ? 1 : 0);
+    server.sheddingClients.bind(() -> core.health().shedsClients() ? 1 : 0);
     server.hasLeader.bind(() -> raft.view().hasLeader() ? 1 : 0);
     server.isLeader.bind(() -> raft.view().isLeader() ? 1 : 0);
     server.proposalsCommitted.bind(() -> raft.view().committed());
     server.proposalsApplied.bind(machine.applier()::appliedIndex);
     server.proposalsPending.bind(machine.proposer()::pending);
     server.walStall.bind(() -> raft.syncStallNanos() / 1e9);
-    Admission admission = services.admission();
+    Admission admission = core.admission();
     for (RefusalReason reason : RefusalReason.values()) {
       server.requestsRefused.with(reason.label()).bind(() -> admission.refusedTotal(reason));
     }
@@ -109,7 +109,7 @@ final class MemberMetrics implements WalWriter.WalMetrics, StoreMetrics {
       server.leaderTransfers.with(kind.label()).bind(() -> tasks.transfers().applyAsLong(kind));
     }
     server.snapshotApplyInProgress.bind(() -> machine.applyLoop().isInstalling() ? 1 : 0);
-    server.leaseRenewed.bind(services.leases()::renewedTotal);
+    server.leaseRenewed.bind(core.node().leaseRenewals()::renewedTotal);
     server.leaseExpired.bind(tasks.leasesExpired()::getAsLong);
     server.authRevision.bind(() -> machine.state().auth().current().revision());
     metrics.beforeScrape(() -> showAlarms(machine.state().alarms()));
@@ -126,11 +126,11 @@ final class MemberMetrics implements WalWriter.WalMetrics, StoreMetrics {
     storage.mvccCompactRevision.bind(() -> stores.kv().compactedRevision());
     storage.mvccKeys.bind(() -> stores.kv().keyCount());
     storage.mvccTotalPutSizeInBytes.bind(putBytes::sum);
-    storage.mvccWatchStream.bind(services.watches()::streamCount);
-    storage.mvccPendingEvents.bind(services.watches()::pendingEvents);
-    storage.mvccEvents.bind(services.watches()::sentEvents);
-    storage.mvccWatcher.bind(services.watches()::watcherCount);
-    storage.mvccSlowWatcher.bind(services.watches()::unsyncedCount);
+    storage.mvccWatchStream.bind(watches::streamCount);
+    storage.mvccPendingEvents.bind(watches::pendingEvents);
+    storage.mvccEvents.bind(watches::sentEvents);
+    storage.mvccWatcher.bind(watches::watcherCount);
+    storage.mvccSlowWatcher.bind(watches::unsyncedCount);
   }
 
   /// An alarm that has gone stays as 0, as whoever alerts on it expects.

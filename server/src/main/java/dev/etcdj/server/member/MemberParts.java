@@ -6,21 +6,22 @@ import dev.etcdj.core.consensus.raftnode.RaftTraceLog;
 import dev.etcdj.core.login.Credentials;
 import dev.etcdj.core.membership.Membership;
 import dev.etcdj.core.node.Node;
+import dev.etcdj.core.node.NodeServices;
 import dev.etcdj.core.node.StateMachine;
 import dev.etcdj.core.node.Wakeups;
+import dev.etcdj.core.service.auth.TokenAuthenticator;
 import dev.etcdj.mvcc.backend.BackendOptions;
 import dev.etcdj.proto.check.StorageException;
 import dev.etcdj.server.admission.Window;
 import dev.etcdj.server.admission.memory.MemoryBudget;
 import dev.etcdj.server.admission.memory.MemoryPool;
+import dev.etcdj.server.admission.policy.BigReads;
+import dev.etcdj.server.admission.policy.OverloadControl;
+import dev.etcdj.server.admission.quota.PrefixQuotas;
 import dev.etcdj.server.api.grpc.GrpcServices;
 import dev.etcdj.server.api.login.Logins;
 import dev.etcdj.server.api.login.TokenOptions;
-import dev.etcdj.server.api.pipeline.BigReads;
-import dev.etcdj.server.api.pipeline.Pipeline;
-import dev.etcdj.server.api.pipeline.ServiceContext;
 import dev.etcdj.server.api.service.Services;
-import dev.etcdj.server.api.service.auth.TokenAuthenticator;
 import dev.etcdj.server.api.service.backup.BackupOperations;
 import dev.etcdj.server.api.service.inspect.InspectOperations;
 import dev.etcdj.server.api.service.maintenance.StatusReporter;
@@ -29,6 +30,7 @@ import dev.etcdj.server.backup.ContinuousBackup;
 import dev.etcdj.server.backup.archive.Backup;
 import dev.etcdj.server.cluster.join.RemoteCluster;
 import dev.etcdj.server.cluster.join.StoreAccess;
+import dev.etcdj.server.cluster.reconfig.MemberChanges;
 import dev.etcdj.server.cluster.version.Version;
 import dev.etcdj.server.cluster.version.VersionMonitor;
 import dev.etcdj.server.config.Feature;
@@ -50,7 +52,6 @@ import dev.etcdj.server.durable.snapshot.SnapshotTaker;
 import dev.etcdj.server.member.RunningMember.StorageOpener;
 import dev.etcdj.server.member.core.Limits;
 import dev.etcdj.server.member.core.MemberCore;
-import dev.etcdj.server.member.core.ServiceParts;
 import dev.etcdj.server.observability.history.DeleteCounter;
 import dev.etcdj.server.observability.history.MemberReadings;
 import dev.etcdj.server.observability.metrics.BackupMetrics;
@@ -90,7 +91,8 @@ final class MemberParts {
   final HttpPeerTransport transport;
   final MemberCore core;
   final VersionMonitor versionMonitor;
-  final ServiceContext context;
+  final MemberChanges changes;
+  private final SnapshotTransfers snapshots;
   final GrpcServices services;
   private final BackupOperations backupCalls;
   final @Nullable QuotaFileWatcher quotaFile;
@@ -154,7 +156,7 @@ final class MemberParts {
     backendEvents.onCommit(memberMetrics::committed);
 
     // The peer transport and the core.
-    SnapshotTransfers snapshots =
+    this.snapshots =
         new SnapshotTransfers(snapshotFolder, snapshotFiles, laterTaker, memberMetrics, nanoClock);
     this.transport =
         new HttpPeerTransport(
@@ -222,33 +224,42 @@ final class MemberParts {
     Credentials credentials = credentials(config, tokens, machine, slowWork, nanoClock);
     Consumer<Boolean> setServing =
         serving -> laterServices.get().setServing(serving && !lifecycle.isClosed());
-    this.context =
-        core.serviceContext(
-            new ServiceParts(
-                serviceLimits(config),
-                Defragmentations.of(config, machine, metrics, setServing, nanoClock),
-                Reconfiguration.of(
-                    config, raft, machine, transport, core.health(), memberMetrics, nanoClock),
-                new BigReads.Limits(
-                    memory.openCalls() / 2,
-                    memory.maxResponseBytes(),
-                    memory.cachedStoreBytes(),
-                    snapshotFolder),
-                slowWork.bigReads(),
-                snapshots::open,
-                new WatchClock(metrics.storage(), nanoClock)));
-    StatusReporter status = new StatusReporter(context);
+    PrefixQuotas quotas = new PrefixQuotas(() -> machine.state().kv().usage(), nanoClock);
+    OverloadControl overload =
+        core.overloadControl(
+            config.limits().prefixQuotaFile() == null ? null : quotas,
+            new BigReads.Limits(memory.openCalls() / 2, memory.maxResponseBytes(), snapshotFolder),
+            memory.cachedStoreBytes(),
+            slowWork.bigReads());
+    this.changes =
+        Reconfiguration.of(
+            config, raft, machine, transport, core.health(), memberMetrics, nanoClock);
+    NodeServices.Parts node = core.node().serviceParts();
     Services operations =
         new Services(
-            context, status, credentials, new TokenAuthenticator(context, credentials.tokens()));
-    Pipeline pipeline = operations.pipeline();
-    this.services = new GrpcServices(pipeline, metrics.grpc()::sentAlong);
+            node,
+            new NodeServices(
+                node,
+                new NodeServices.Options(
+                    overload,
+                    credentials,
+                    new TokenAuthenticator(
+                        machine.state(), machine.applier(), machine.reads(), credentials.tokens()),
+                    observers,
+                    new WatchClock(metrics.storage(), nanoClock))),
+            overload,
+            new Services.Administration(
+                core.health(),
+                changes,
+                Defragmentations.of(config, machine, metrics, setServing, nanoClock),
+                snapshots::open));
+    StatusReporter status = operations.status();
+    this.services = new GrpcServices(operations, metrics.grpc()::sentAlong);
     laterServices.set(services);
     this.backupCalls = operations.backup();
     InspectOperations inspect = operations.inspect();
     this.quotaFile =
-        UsageWiring.connect(
-            config, machine.state(), inspect, pipeline.quotas(), metrics, slowWork, nanoClock);
+        UsageWiring.connect(config, machine.state(), inspect, quotas, metrics, slowWork);
     inspect.describe.connect(
         slowWork.reports(),
         _ ->
@@ -262,7 +273,7 @@ final class MemberParts {
             machine.reads()::ready,
             nanoClock);
     var _ = machine.timers().every(RevisionSampler.PERIOD_NANOS, revisions::sample);
-    Window window = context.admission().window();
+    Window window = core.admission().window();
     Runnable followDistance =
         () ->
             window.setRoundTrip(
@@ -285,14 +296,14 @@ final class MemberParts {
     StoreAccess access =
         new StoreAccess(machine.membership(), transport::activeSince, observers::peerRequest);
     PeerRoutes.serve(peerServer, raft, machine, taker, operations, snapshotFolder, access);
-    memberMetrics.bind(raft, machine, context, core.counters(), memory);
+    memberMetrics.bind(core, memory);
     certificates.bind(metrics);
     this.clients =
         new ClientListener(
             config,
             sockets,
             certificates.clients(),
-            pipeline,
+            operations,
             services,
             status,
             versions,
@@ -307,7 +318,7 @@ final class MemberParts {
     core.health().onShedding(clients::setShedding);
     clients.whenLost(lifecycle::fail);
     peerLoops.whenLost(lifecycle::fail);
-    observers.start(operations, machine, context.watches(), metrics.server());
+    observers.start(operations, machine, core.node().watches(), metrics.server());
     this.history =
         new HistoryWiring(
             DataDir.of(config.storage()),
@@ -342,7 +353,7 @@ final class MemberParts {
                 machine.reads(),
                 machine.timers(),
                 log,
-                context.snapshots(),
+                snapshots::open,
                 core.fence()),
             memory.backupBytes(),
             new ContinuousBackup.Seams(
@@ -416,16 +427,6 @@ final class MemberParts {
             InstantSource.system(),
             new SecureRandom()::nextBytes,
             slowWork.passwords()));
-  }
-
-  private static ServiceContext.Limits serviceLimits(ServerConfig config) {
-    return new ServiceContext.Limits(
-        Version.ETCD,
-        config.limits().maxTxnOps(),
-        config.limits().maxRequestBytes(),
-        config.limits().quotaBackendBytes(),
-        config.timing().electionNanos(),
-        config.features().has(Feature.PROGRESS_AFTER_READS));
   }
 
   /// Counts the open connections in the pool as well.

@@ -1,6 +1,9 @@
 package dev.etcdj.server.member;
 
 import dev.etcdj.core.node.StateMachine;
+import dev.etcdj.core.pipeline.CallLifecycle;
+import dev.etcdj.core.pipeline.RequestObserver;
+import dev.etcdj.core.pipeline.RequestRecord;
 import dev.etcdj.core.statemachine.apply.AppliedEntry;
 import dev.etcdj.core.statemachine.auth.AuthState;
 import dev.etcdj.core.statemachine.state.AuthStore;
@@ -8,9 +11,6 @@ import dev.etcdj.mvcc.watch.WatchHub;
 import dev.etcdj.proto.etcdserverpb.AlarmRequest;
 import dev.etcdj.proto.etcdserverpb.AuthStatusRequest;
 import dev.etcdj.server.admission.memory.MemoryBudget;
-import dev.etcdj.server.api.pipeline.CallLifecycle;
-import dev.etcdj.server.api.pipeline.RequestObserver;
-import dev.etcdj.server.api.pipeline.RequestRecord;
 import dev.etcdj.server.api.service.Services;
 import dev.etcdj.server.api.service.inspect.InspectOperations;
 import dev.etcdj.server.config.LogConfig;
@@ -83,7 +83,6 @@ final class RequestObservers implements RequestObserver, AutoCloseable {
     AuthStore auth = machine.state().auth();
     unranked =
         request -> request.call().claimsToInspect() && mayStayUnranked(request, auth.current());
-    operations.pipeline().operations().observe(this);
   }
 
   /// Any client can claim to inspect, so the claim hides no write of a key, and holds only for a
@@ -113,7 +112,7 @@ final class RequestObservers implements RequestObserver, AutoCloseable {
   }
 
   @Override
-  public void eventsSent(CallLifecycle stream, long bytes) {
+  public void eventsSent(CallLifecycle<?> stream, long bytes) {
     traffic.eventsSent(stream, bytes, nanos());
   }
 

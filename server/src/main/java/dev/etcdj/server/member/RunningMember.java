@@ -307,7 +307,7 @@ public final class RunningMember implements AutoCloseable {
 
   /// Proposes a learner that the caller starts as a replica once the members know it. Any thread.
   public void addReplica(List<String> peerUrls) {
-    var _ = parts.context.changes().addReplica(peerUrls, _ -> {});
+    var _ = parts.changes.addReplica(peerUrls, _ -> {});
   }
 
   public Metrics metrics() {

@@ -1,6 +1,6 @@
 package dev.etcdj.server.member;
 
-import dev.etcdj.server.api.pipeline.WorkerThreads;
+import dev.etcdj.server.admission.WorkerThreads;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;

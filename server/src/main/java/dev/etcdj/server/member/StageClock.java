@@ -1,11 +1,11 @@
 package dev.etcdj.server.member;
 
+import dev.etcdj.core.pipeline.UnaryLifecycle;
 import dev.etcdj.core.statemachine.apply.AppliedEntry;
 import dev.etcdj.core.statemachine.apply.ApplyListener;
 import dev.etcdj.core.statemachine.apply.EntryTimes;
 import dev.etcdj.core.statemachine.apply.LocalProposals;
 import dev.etcdj.core.statemachine.wire.RequestNames;
-import dev.etcdj.server.api.pipeline.UnaryLifecycle;
 import dev.etcdj.server.observability.metrics.Histogram;
 import dev.etcdj.server.observability.metrics.ServerMetrics;
 import dev.etcdj.server.observability.slowlog.SlowLines;

@@ -3,13 +3,11 @@ package dev.etcdj.server.member;
 import dev.etcdj.core.statemachine.state.ReplicatedState;
 import dev.etcdj.mvcc.StoreUsage;
 import dev.etcdj.server.admission.quota.PrefixQuotas;
-import dev.etcdj.server.api.pipeline.QuotaCheck;
 import dev.etcdj.server.api.service.inspect.InspectOperations;
 import dev.etcdj.server.config.ServerConfig;
 import dev.etcdj.server.observability.metrics.Metrics;
 import dev.etcdj.server.observability.usage.UsageReports;
 import java.nio.file.Path;
-import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -22,13 +20,11 @@ final class UsageWiring {
       ServerConfig config,
       ReplicatedState state,
       InspectOperations inspect,
-      QuotaCheck check,
+      PrefixQuotas quotas,
       Metrics metrics,
-      SlowWork slowWork,
-      LongSupplier nanoClock) {
+      SlowWork slowWork) {
     // A leader's snapshot replaces the store, so it is looked up each time.
     Supplier<StoreUsage> store = () -> state.kv().usage();
-    PrefixQuotas quotas = new PrefixQuotas(store, nanoClock);
     inspect.usage.connect(
         slowWork.reportScans(), request -> UsageReports.usage(store.get(), request));
     inspect.quotas.connect(slowWork.reports(), _ -> UsageReports.quotas(quotas));
@@ -37,7 +33,6 @@ final class UsageWiring {
       return null;
     }
     QuotaFileWatcher watcher = new QuotaFileWatcher(file, quotas);
-    check.connect(quotas);
     metrics.add(watcher.metrics());
     return watcher;
   }

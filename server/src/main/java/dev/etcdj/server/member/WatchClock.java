@@ -1,6 +1,6 @@
 package dev.etcdj.server.member;
 
-import dev.etcdj.server.api.pipeline.WatchTimes;
+import dev.etcdj.core.pipeline.WatchTimes;
 import dev.etcdj.server.observability.metrics.StorageMetrics;
 import java.util.function.LongSupplier;
 

@@ -31,16 +31,16 @@ final class FlowTest {
   @Test
   void aTransactionBelongsToItsFirstWrite() {
     var txn = TxnRequest.newBuilder();
-    assertEquals("", Flow.keyOf(txn.build()).toStringUtf8());
+    assertEquals("", TxnKey.of(txn.build()).toStringUtf8());
     txn.addCompare(Compare.newBuilder().setKey(copyFromUtf8("compared")));
-    assertEquals("compared", Flow.keyOf(txn.build()).toStringUtf8());
+    assertEquals("compared", TxnKey.of(txn.build()).toStringUtf8());
     txn.addSuccess(
         RequestOp.newBuilder()
             .setRequestRange(RangeRequest.newBuilder().setKey(copyFromUtf8("read"))));
-    assertEquals("read", Flow.keyOf(txn.build()).toStringUtf8());
+    assertEquals("read", TxnKey.of(txn.build()).toStringUtf8());
     var put =
         RequestOp.newBuilder().setRequestPut(PutRequest.newBuilder().setKey(copyFromUtf8("put")));
     txn.addFailure(RequestOp.newBuilder().setRequestTxn(TxnRequest.newBuilder().addSuccess(put)));
-    assertEquals("put", Flow.keyOf(txn.build()).toStringUtf8());
+    assertEquals("put", TxnKey.of(txn.build()).toStringUtf8());
   }
 }

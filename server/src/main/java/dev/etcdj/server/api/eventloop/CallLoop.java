@@ -1,6 +1,6 @@
 package dev.etcdj.server.api.eventloop;
 
-import dev.etcdj.server.api.pipeline.CallExecutor;
+import dev.etcdj.core.pipeline.CallExecutor;
 import dev.etcdj.server.transport.call.LoopScheduler;
 import io.netty.util.concurrent.ScheduledFuture;
 import org.slf4j.Logger;

@@ -1,9 +1,9 @@
 package dev.etcdj.server.api.gateway;
 
 import com.google.protobuf.ByteString;
+import dev.etcdj.core.pipeline.Call;
 import dev.etcdj.core.refusal.RefusalReason;
 import dev.etcdj.proto.check.OwnedBy;
-import dev.etcdj.server.api.pipeline.Call;
 import dev.etcdj.server.transport.call.RequestBudget;
 import dev.etcdj.server.transport.http.Route;
 

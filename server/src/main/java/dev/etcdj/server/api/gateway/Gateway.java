@@ -1,10 +1,10 @@
 package dev.etcdj.server.api.gateway;
 
+import dev.etcdj.core.pipeline.Operation;
+import dev.etcdj.core.pipeline.UnaryOperation;
 import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.proto.status.RpcError;
-import dev.etcdj.server.api.pipeline.Operation;
-import dev.etcdj.server.api.pipeline.Pipeline;
-import dev.etcdj.server.api.pipeline.UnaryOperation;
+import dev.etcdj.server.api.service.Services;
 import dev.etcdj.server.transport.http.Route;
 import dev.etcdj.server.transport.http.Router;
 import io.grpc.ServerStreamTracer;
@@ -20,7 +20,7 @@ public final class Gateway {
   /// A request as gRPC takes it may be this much longer than what is proposed (LIM-2).
   private static final int OVERHEAD_BYTES = 512 << 10;
 
-  private final Pipeline pipeline;
+  private final Services services;
   private final int maxMessageBytes;
   private final ServerStreamTracer.Factory metrics;
 
@@ -30,9 +30,9 @@ public final class Gateway {
 
   /// @param maxRequestBytes of one proposal (LIM-1)
   /// @param metrics counts the calls together with those of gRPC
-  public Gateway(Pipeline pipeline, int maxRequestBytes, ServerStreamTracer.Factory metrics) {
+  public Gateway(Services services, int maxRequestBytes, ServerStreamTracer.Factory metrics) {
     this.metrics = metrics;
-    this.pipeline = pipeline;
+    this.services = services;
     this.maxMessageBytes = maxRequestBytes + OVERHEAD_BYTES;
   }
 
@@ -68,7 +68,7 @@ public final class Gateway {
     }
     GatewayOrigin origin = new GatewayOrigin(head.headers(), exchange);
     GatewayMeter meter = new GatewayMeter(metrics, method.operation().name(), origin);
-    return method.open(pipeline, exchange, origin, meter);
+    return method.open(services, exchange, origin, meter);
   }
 
   private static Route.Body refuse(Route.Exchange exchange, RpcError.Code code, String text) {
@@ -90,7 +90,7 @@ public final class Gateway {
     GatewayRoutes.table()
         .forEach(
             (path, name) -> {
-              Operation<?> operation = pipeline.operations().named(name);
+              Operation<?> operation = services.operations().named(name);
               if (operation != null) {
                 table.put(path, GatewayMethod.of(operation, maxMessageBytes));
               }

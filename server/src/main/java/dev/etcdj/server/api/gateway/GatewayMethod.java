@@ -6,13 +6,13 @@ import com.google.protobuf.Descriptors.FileDescriptor;
 import com.google.protobuf.DynamicMessage;
 import com.google.protobuf.Message;
 import com.google.protobuf.MessageLite;
+import dev.etcdj.core.pipeline.Operation;
+import dev.etcdj.core.pipeline.StreamOperation;
+import dev.etcdj.core.pipeline.UnaryOperation;
 import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.proto.status.RpcError;
 import dev.etcdj.proto.wire.WireMessage;
-import dev.etcdj.server.api.pipeline.Operation;
-import dev.etcdj.server.api.pipeline.Pipeline;
-import dev.etcdj.server.api.pipeline.StreamOperation;
-import dev.etcdj.server.api.pipeline.UnaryOperation;
+import dev.etcdj.server.api.service.Services;
 import dev.etcdj.server.transport.http.Route;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -44,19 +44,19 @@ record GatewayMethod<Q extends MessageLite>(
 
   /// Takes a request whose head is there.
   Route.Body open(
-      Pipeline pipeline, Route.Exchange exchange, GatewayOrigin origin, GatewayMeter meter) {
+      Services services, Route.Exchange exchange, GatewayOrigin origin, GatewayMeter meter) {
     return switch (operation) {
       case UnaryOperation<Q> unary ->
-          new GatewayUnaryCall<>(this, unary, pipeline, exchange, origin, meter);
+          new GatewayUnaryCall<>(this, unary, services, exchange, origin, meter);
       case StreamOperation<Q> stream ->
-          new GatewayStreamCall<>(this, stream, pipeline, exchange, origin, meter);
+          new GatewayStreamCall<>(this, stream, services, exchange, origin, meter);
     };
   }
 
   /// A buffer for the body of a call.
-  JsonBody newBody(Pipeline pipeline) {
+  JsonBody newBody(Services services) {
     // A third for base64, and room for names and white space.
-    return new JsonBody(2 * maxBytes, pipeline.admission().sizes().requestFields());
+    return new JsonBody(2 * maxBytes, services.admission().sizes().requestFields());
   }
 
   /// As [#request]; an empty body is an empty request.

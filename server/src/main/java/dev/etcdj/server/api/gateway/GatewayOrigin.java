@@ -1,10 +1,10 @@
 package dev.etcdj.server.api.gateway;
 
+import dev.etcdj.core.pipeline.Call;
+import dev.etcdj.core.pipeline.CallOrigin;
+import dev.etcdj.core.pipeline.Caller;
 import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.server.api.eventloop.CallLoop;
-import dev.etcdj.server.api.pipeline.Call;
-import dev.etcdj.server.api.pipeline.CallOrigin;
-import dev.etcdj.server.api.pipeline.Caller;
 import dev.etcdj.server.transport.http.Route;
 import io.netty.handler.codec.http.HttpHeaders;
 import io.netty.util.concurrent.Future;

@@ -1,14 +1,14 @@
 package dev.etcdj.server.api.gateway;
 
 import com.google.protobuf.MessageLite;
+import dev.etcdj.core.pipeline.StreamLifecycle;
+import dev.etcdj.core.pipeline.StreamOperation;
+import dev.etcdj.core.pipeline.StreamTransport;
 import dev.etcdj.proto.check.OwnedBy;
 import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.proto.status.RpcError;
 import dev.etcdj.proto.wire.WireMessage;
-import dev.etcdj.server.api.pipeline.Pipeline;
-import dev.etcdj.server.api.pipeline.StreamLifecycle;
-import dev.etcdj.server.api.pipeline.StreamOperation;
-import dev.etcdj.server.api.pipeline.StreamTransport;
+import dev.etcdj.server.api.service.Services;
 import dev.etcdj.server.transport.call.RequestBudget;
 import dev.etcdj.server.transport.http.HttpReply;
 import dev.etcdj.server.transport.http.Route;
@@ -54,7 +54,7 @@ final class GatewayStreamCall<Q extends MessageLite> implements Route.Body, Stre
   GatewayStreamCall(
       GatewayMethod<Q> method,
       StreamOperation<Q> operation,
-      Pipeline pipeline,
+      Services services,
       Route.Exchange exchange,
       GatewayOrigin origin,
       GatewayMeter meter) {
@@ -63,9 +63,9 @@ final class GatewayStreamCall<Q extends MessageLite> implements Route.Body, Stre
     this.exchange = exchange;
     this.origin = origin;
     this.meter = meter;
-    this.call = new StreamLifecycle<>(pipeline, operation, origin, this);
-    this.body = method.newBody(pipeline);
-    this.memory = new BodyMemory(pipeline.admission().requests(), body, call, origin, exchange);
+    this.call = new StreamLifecycle<>(services.pipeline(), operation, origin, this);
+    this.body = method.newBody(services);
+    this.memory = new BodyMemory(services.admission().requests(), body, call, origin, exchange);
     this.sender = new JsonSender(origin.loop(), this::begin, this::partSent);
     call.onClose(origin::cancelDeadline);
   }

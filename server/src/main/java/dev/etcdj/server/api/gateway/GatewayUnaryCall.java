@@ -1,13 +1,13 @@
 package dev.etcdj.server.api.gateway;
 
 import com.google.protobuf.MessageLite;
+import dev.etcdj.core.pipeline.UnaryLifecycle;
+import dev.etcdj.core.pipeline.UnaryOperation;
+import dev.etcdj.core.pipeline.UnaryTransport;
 import dev.etcdj.proto.check.OwnedBy;
 import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.proto.wire.WireMessage;
-import dev.etcdj.server.api.pipeline.Pipeline;
-import dev.etcdj.server.api.pipeline.UnaryLifecycle;
-import dev.etcdj.server.api.pipeline.UnaryOperation;
-import dev.etcdj.server.api.pipeline.UnaryTransport;
+import dev.etcdj.server.api.service.Services;
 import dev.etcdj.server.transport.call.RequestBudget;
 import dev.etcdj.server.transport.http.HttpReply;
 import dev.etcdj.server.transport.http.Route;
@@ -36,7 +36,7 @@ final class GatewayUnaryCall<Q extends MessageLite> implements Route.Body, Unary
   GatewayUnaryCall(
       GatewayMethod<Q> method,
       UnaryOperation<Q> operation,
-      Pipeline pipeline,
+      Services services,
       Route.Exchange exchange,
       GatewayOrigin origin,
       GatewayMeter meter) {
@@ -44,9 +44,9 @@ final class GatewayUnaryCall<Q extends MessageLite> implements Route.Body, Unary
     this.exchange = exchange;
     this.origin = origin;
     this.meter = meter;
-    this.call = new UnaryLifecycle<>(pipeline, operation, origin, this);
-    this.body = method.newBody(pipeline);
-    this.memory = new BodyMemory(pipeline.admission().requests(), body, call, origin, exchange);
+    this.call = new UnaryLifecycle<>(services.pipeline(), operation, origin, this);
+    this.body = method.newBody(services);
+    this.memory = new BodyMemory(services.admission().requests(), body, call, origin, exchange);
     this.sender =
         new JsonSender(
             origin.loop(), room -> exchange.begin(ok(new byte[0]), room), origin::partSent);

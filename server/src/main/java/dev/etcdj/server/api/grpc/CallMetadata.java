@@ -1,7 +1,7 @@
 package dev.etcdj.server.api.grpc;
 
+import dev.etcdj.core.pipeline.Caller;
 import dev.etcdj.server.admission.ConnectionCalls;
-import dev.etcdj.server.api.pipeline.Caller;
 import dev.etcdj.server.transport.call.ConnectionAttributes;
 import dev.etcdj.server.transport.grpcnetty.RawMetadata;
 import io.grpc.Grpc;

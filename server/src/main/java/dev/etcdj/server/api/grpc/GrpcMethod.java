@@ -1,11 +1,11 @@
 package dev.etcdj.server.api.grpc;
 
 import com.google.protobuf.MessageLite;
+import dev.etcdj.core.pipeline.Operation;
+import dev.etcdj.core.pipeline.StreamOperation;
+import dev.etcdj.core.pipeline.UnaryOperation;
 import dev.etcdj.proto.wire.WireMessage;
-import dev.etcdj.server.api.pipeline.Operation;
-import dev.etcdj.server.api.pipeline.Pipeline;
-import dev.etcdj.server.api.pipeline.StreamOperation;
-import dev.etcdj.server.api.pipeline.UnaryOperation;
+import dev.etcdj.server.api.service.Services;
 import dev.etcdj.server.transport.grpcnetty.PackedMessages;
 import io.grpc.MethodDescriptor.MethodType;
 import io.grpc.ServerCallHandler;
@@ -16,38 +16,39 @@ final class GrpcMethod {
   private GrpcMethod() {}
 
   static ServerMethodDefinition<?, ?> of(
-      Pipeline pipeline, Operation<?> operation, PackedMessages.Meter meter) {
+      Services services, Operation<?> operation, PackedMessages.Meter meter) {
     return switch (operation) {
-      case UnaryOperation<?> unary -> unary(pipeline, unary);
-      case StreamOperation<?> stream -> stream(pipeline, stream, meter);
+      case UnaryOperation<?> unary -> unary(services, unary);
+      case StreamOperation<?> stream -> stream(services, stream, meter);
     };
   }
 
   private static <Q extends MessageLite> ServerMethodDefinition<Incoming<Q>, WireMessage> unary(
-      Pipeline pipeline, UnaryOperation<Q> operation) {
+      Services services, UnaryOperation<Q> operation) {
 
     ServerCallHandler<Incoming<Q>, WireMessage> handler =
-        (stream, metadata) -> new GrpcUnaryCall<>(pipeline, operation, stream, metadata).begin();
+        (stream, metadata) ->
+            new GrpcUnaryCall<>(services.pipeline(), operation, stream, metadata).begin();
     return ServerMethodDefinition.create(
         MethodDescriptors.of(
-            MethodType.UNARY, operation.name(), operation.example(), maxFields(pipeline)),
+            MethodType.UNARY, operation.name(), operation.example(), maxFields(services)),
         handler);
   }
 
   private static <Q extends MessageLite> ServerMethodDefinition<Incoming<Q>, WireMessage> stream(
-      Pipeline pipeline, StreamOperation<Q> operation, PackedMessages.Meter meter) {
+      Services services, StreamOperation<Q> operation, PackedMessages.Meter meter) {
 
     MethodType type =
         operation.takesOneRequest() ? MethodType.SERVER_STREAMING : MethodType.BIDI_STREAMING;
     ServerCallHandler<Incoming<Q>, WireMessage> handler =
         (stream, metadata) ->
-            new GrpcStreamCall<>(pipeline, operation, stream, metadata, meter).begin();
+            new GrpcStreamCall<>(services.pipeline(), operation, stream, metadata, meter).begin();
     return ServerMethodDefinition.create(
-        MethodDescriptors.of(type, operation.name(), operation.example(), maxFields(pipeline)),
+        MethodDescriptors.of(type, operation.name(), operation.example(), maxFields(services)),
         handler);
   }
 
-  private static long maxFields(Pipeline pipeline) {
-    return pipeline.admission().sizes().requestFields();
+  private static long maxFields(Services services) {
+    return services.admission().sizes().requestFields();
   }
 }

@@ -1,11 +1,10 @@
 package dev.etcdj.server.api.grpc;
 
 import com.google.protobuf.MessageLite;
+import dev.etcdj.core.pipeline.CallOrigin;
+import dev.etcdj.core.pipeline.Caller;
 import dev.etcdj.proto.wire.WireMessage;
-import dev.etcdj.server.admission.ConnectionCalls;
 import dev.etcdj.server.api.eventloop.CallLoop;
-import dev.etcdj.server.api.pipeline.CallOrigin;
-import dev.etcdj.server.api.pipeline.Caller;
 import dev.etcdj.server.transport.call.ConnectionAttributes;
 import dev.etcdj.server.transport.call.ConnectionStreams;
 import io.grpc.Metadata;
@@ -54,11 +53,6 @@ abstract class GrpcOrigin<Q extends MessageLite> extends ServerCall.Listener<Inc
   /// The counter stands for the connection: clients of a Unix socket all have the same address.
   @Override
   public final Object connection() {
-    return connectionCalls();
-  }
-
-  @Override
-  public final ConnectionCalls connectionCalls() {
     return CallMetadata.connectionCalls(call);
   }
 

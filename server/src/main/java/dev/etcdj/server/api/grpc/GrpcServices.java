@@ -1,7 +1,7 @@
 package dev.etcdj.server.api.grpc;
 
-import dev.etcdj.server.api.pipeline.Operation;
-import dev.etcdj.server.api.pipeline.Pipeline;
+import dev.etcdj.core.pipeline.Operation;
+import dev.etcdj.server.api.service.Services;
 import dev.etcdj.server.transport.grpcnetty.PackedMessages;
 import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
 import io.grpc.Metadata;
@@ -24,7 +24,7 @@ import java.util.Map;
 /// What the pipeline serves, as gRPC services, with health and reflection. Serve them with a direct
 /// executor: nothing blocks. What is not in them is answered UNIMPLEMENTED.
 public final class GrpcServices {
-  private final Pipeline pipeline;
+  private final Services services;
   private final HealthStatusManager health = new HealthStatusManager();
   private final LibraryCalls libraryCalls;
   private final List<ServerServiceDefinition> definitions = new ArrayList<>();
@@ -34,15 +34,15 @@ public final class GrpcServices {
   private boolean shedding;
 
   /// @param meter told of messages that gRPC's own counting misses
-  public GrpcServices(Pipeline pipeline, PackedMessages.Meter meter) {
-    this.pipeline = pipeline;
-    this.libraryCalls = new LibraryCalls(pipeline.admission());
-    Map<String, List<Operation<?>>> services = new LinkedHashMap<>();
-    for (Operation<?> operation : pipeline.operations().served()) {
+  public GrpcServices(Services services, PackedMessages.Meter meter) {
+    this.services = services;
+    this.libraryCalls = new LibraryCalls(services.admission());
+    Map<String, List<Operation<?>>> byService = new LinkedHashMap<>();
+    for (Operation<?> operation : services.operations().served()) {
       String service = operation.name().substring(0, operation.name().indexOf('/'));
-      services.computeIfAbsent(service, _ -> new ArrayList<>()).add(operation);
+      byService.computeIfAbsent(service, _ -> new ArrayList<>()).add(operation);
     }
-    services.forEach((name, operations) -> definitions.add(service(name, operations, meter)));
+    byService.forEach((name, operations) -> definitions.add(service(name, operations, meter)));
     definitions.add(
         ServerInterceptors.intercept(ProtoReflectionServiceV1.newInstance(), libraryCalls));
     definitions.add(
@@ -53,7 +53,7 @@ public final class GrpcServices {
   private ServerServiceDefinition service(
       String name, List<Operation<?>> operations, PackedMessages.Meter meter) {
     List<? extends ServerMethodDefinition<?, ?>> methods =
-        operations.stream().map(operation -> GrpcMethod.of(pipeline, operation, meter)).toList();
+        operations.stream().map(operation -> GrpcMethod.of(services, operation, meter)).toList();
     ServiceDescriptor.Builder descriptor =
         ServiceDescriptor.newBuilder(name)
             .setSchemaDescriptor(new ServiceSchema(operations.getFirst()));
@@ -69,7 +69,7 @@ public final class GrpcServices {
 
   /// Ends the streams that would never end by themselves. Any thread.
   public void drain() {
-    pipeline.drain();
+    services.pipeline().drain();
     libraryCalls.drain();
   }
 

@@ -1,13 +1,13 @@
 package dev.etcdj.server.api.grpc;
 
 import com.google.protobuf.MessageLite;
+import dev.etcdj.core.pipeline.Pipeline;
+import dev.etcdj.core.pipeline.StreamLifecycle;
+import dev.etcdj.core.pipeline.StreamOperation;
+import dev.etcdj.core.pipeline.StreamTransport;
 import dev.etcdj.proto.check.OwnedBy;
 import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.proto.wire.WireMessage;
-import dev.etcdj.server.api.pipeline.Pipeline;
-import dev.etcdj.server.api.pipeline.StreamLifecycle;
-import dev.etcdj.server.api.pipeline.StreamOperation;
-import dev.etcdj.server.api.pipeline.StreamTransport;
 import dev.etcdj.server.transport.call.ConnectionAttributes;
 import dev.etcdj.server.transport.call.Gzip;
 import dev.etcdj.server.transport.call.Statuses;

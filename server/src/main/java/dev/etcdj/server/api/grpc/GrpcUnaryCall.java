@@ -1,14 +1,14 @@
 package dev.etcdj.server.api.grpc;
 
 import com.google.protobuf.MessageLite;
+import dev.etcdj.core.pipeline.Pipeline;
+import dev.etcdj.core.pipeline.UnaryLifecycle;
+import dev.etcdj.core.pipeline.UnaryOperation;
+import dev.etcdj.core.pipeline.UnaryTransport;
 import dev.etcdj.proto.check.OwnedBy;
 import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.proto.status.RpcError;
 import dev.etcdj.proto.wire.WireMessage;
-import dev.etcdj.server.api.pipeline.Pipeline;
-import dev.etcdj.server.api.pipeline.UnaryLifecycle;
-import dev.etcdj.server.api.pipeline.UnaryOperation;
-import dev.etcdj.server.api.pipeline.UnaryTransport;
 import dev.etcdj.server.transport.call.SendWindow;
 import dev.etcdj.server.transport.call.Statuses;
 import io.grpc.Context;

@@ -2,7 +2,7 @@ package dev.etcdj.server.api.grpc;
 
 import com.google.protobuf.Descriptors.FileDescriptor;
 import com.google.protobuf.Message;
-import dev.etcdj.server.api.pipeline.Operation;
+import dev.etcdj.core.pipeline.Operation;
 import io.grpc.protobuf.ProtoFileDescriptorSupplier;
 
 /// The `.proto` file of a service, for the reflection service: the one that has its requests. Not

@@ -1,18 +1,21 @@
 package dev.etcdj.server.api.service;
 
-import dev.etcdj.core.login.Credentials;
+import dev.etcdj.core.node.NodeServices;
+import dev.etcdj.core.node.StateMachine;
+import dev.etcdj.core.pipeline.Operation;
+import dev.etcdj.core.pipeline.Operations;
+import dev.etcdj.core.pipeline.Pipeline;
+import dev.etcdj.core.pipeline.UnaryOperation;
+import dev.etcdj.core.service.watch.OpenWatch;
+import dev.etcdj.core.statemachine.state.ReplicatedState;
+import dev.etcdj.core.statemachine.wire.ResponseHeaders;
 import dev.etcdj.proto.etcdserverpb.MemberPromoteRequest;
-import dev.etcdj.server.api.pipeline.Authenticator;
-import dev.etcdj.server.api.pipeline.Pipeline;
-import dev.etcdj.server.api.pipeline.ServiceContext;
-import dev.etcdj.server.api.pipeline.UnaryOperation;
-import dev.etcdj.server.api.service.auth.AuthOperations;
-import dev.etcdj.server.api.service.auth.PasswordOperations;
+import dev.etcdj.proto.etcdserverpb.ResponseHeader;
+import dev.etcdj.server.admission.Admission;
+import dev.etcdj.server.admission.policy.OverloadControl;
 import dev.etcdj.server.api.service.backup.BackupOperations;
 import dev.etcdj.server.api.service.cluster.ClusterOperations;
 import dev.etcdj.server.api.service.inspect.InspectOperations;
-import dev.etcdj.server.api.service.kv.KvOperations;
-import dev.etcdj.server.api.service.lease.LeaseOperations;
 import dev.etcdj.server.api.service.lock.ElectionOperations;
 import dev.etcdj.server.api.service.lock.InProcessClient;
 import dev.etcdj.server.api.service.lock.LockOperations;
@@ -20,78 +23,129 @@ import dev.etcdj.server.api.service.maintenance.Downgrade;
 import dev.etcdj.server.api.service.maintenance.MaintenanceOperations;
 import dev.etcdj.server.api.service.maintenance.MoveLeader;
 import dev.etcdj.server.api.service.maintenance.StatusReporter;
-import dev.etcdj.server.api.service.watch.OpenWatch;
-import dev.etcdj.server.api.service.watch.WatchOperations;
+import dev.etcdj.server.cluster.health.MemberHealth;
+import dev.etcdj.server.cluster.reconfig.MemberChanges;
+import dev.etcdj.server.durable.defrag.Defragmentation;
+import dev.etcdj.server.durable.snapshot.SnapshotSource;
 import java.util.Collection;
 import java.util.Collections;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
 
-/// The table of all RPCs. Each of the public API has a row that says how it is served.
+/// The table of all RPCs: those of `core`, and those that the server adds.
 public final class Services {
-  private final Pipeline pipeline;
+  private final NodeServices core;
+  private final Admission admission;
+  private final Operations operations;
+  private final StatusReporter status;
   private final ClusterOperations.MemberPromote memberPromote;
   private final BackupOperations backup;
   private final InspectOperations inspect;
-  private final WatchOperations.Watch watch;
 
+  /// What the services `Cluster` and `Maintenance` need in addition to the node.
+  ///
+  /// @param snapshots opens a snapshot of the applied state for a backup
+  public record Administration(
+      MemberHealth health,
+      MemberChanges changes,
+      Defragmentation defragmentation,
+      Supplier<CompletableFuture<SnapshotSource>> snapshots) {}
+
+  /// @param overload the policy of `core`
   public Services(
-      ServiceContext context,
-      StatusReporter status,
-      Credentials credentials,
-      Authenticator authenticator) {
-    this.pipeline = new Pipeline(context, authenticator);
-    this.backup = new BackupOperations(context);
-    this.inspect = new InspectOperations(context);
-    this.watch = new WatchOperations.Watch(context);
-    this.memberPromote = new ClusterOperations.MemberPromote(context);
-    KvOperations.Txn txn = new KvOperations.Txn(context);
-    KvOperations.DeleteRange delete = new KvOperations.DeleteRange(context);
-    LeaseOperations.Grant grant = new LeaseOperations.Grant(context);
-    InProcessClient.Api api = new InProcessClient.Api(pipeline, txn, delete, grant, watch);
-    pipeline
-        .operations()
-        .row(new KvOperations.Range(context))
-        .row(new KvOperations.RangeStream(context))
-        .row(new KvOperations.Put(context))
-        .row(delete)
-        .row(txn)
-        .row(new KvOperations.Compact(context))
-        .row(watch)
-        .row(grant)
-        .row(new LeaseOperations.Revoke(context))
-        .row(new LeaseOperations.KeepAlive(context))
-        .row(new LeaseOperations.TimeToLive(context))
-        .row(new LeaseOperations.Leases(context))
-        .row(new ClusterOperations.MemberList(context))
-        .row(new ClusterOperations.MemberAdd(context))
-        .row(new ClusterOperations.MemberRemove(context))
-        .row(new ClusterOperations.MemberUpdate(context))
-        .row(memberPromote)
-        .row(new MaintenanceOperations.Alarm(context))
-        .row(new MaintenanceOperations.Status(status))
-        .row(new MaintenanceOperations.HashKv(context))
-        .row(new MaintenanceOperations.Hash(context))
-        .row(new MaintenanceOperations.Defragment(context))
-        .row(new MaintenanceOperations.Snapshot(context, status))
-        .row(new MoveLeader(context))
-        .row(new Downgrade(context))
-        .row(new PasswordOperations.Authenticate(context, credentials))
-        .row(new PasswordOperations.UserAdd(context, credentials.passwords()))
-        .row(new PasswordOperations.UserChangePassword(context, credentials.passwords()))
-        .rows(AuthOperations.all(context))
-        .rows(backup.all())
-        .rows(inspect.all())
-        .row(new LockOperations.Lock(api))
-        .row(new LockOperations.Unlock(api))
-        .row(new ElectionOperations.Campaign(api))
-        .row(new ElectionOperations.Proclaim(api))
-        .row(new ElectionOperations.Leader(api))
-        .row(new ElectionOperations.Observe(api))
-        .row(new ElectionOperations.Resign(api));
+      NodeServices.Parts node, NodeServices core, OverloadControl overload, Administration admin) {
+    StateMachine machine = node.machine();
+    ReplicatedState state = machine.state();
+    ResponseHeaders headers = core.headers();
+    Supplier<ResponseHeader> header = () -> headers.message(state.kv().revision());
+    this.core = core;
+    this.admission = overload.admission();
+    this.status =
+        new StatusReporter(
+            state,
+            headers,
+            node.raft(),
+            machine.applier(),
+            machine.space(),
+            machine.reads(),
+            admin.health(),
+            node.config().requests().quotaBackendBytes());
+    this.memberPromote = new ClusterOperations.MemberPromote(admin.changes(), headers);
+    this.backup = new BackupOperations(header);
+    this.inspect = new InspectOperations(header);
+    this.operations =
+        new Operations(
+            Stream.of(
+                    core.operations().served(),
+                    cluster(machine, admin.changes()),
+                    maintenance(node, admin),
+                    backup.all(),
+                    inspect.all(),
+                    locks(overload))
+                .<Operation<?>>flatMap(List::stream)
+                .toList());
   }
 
-  /// The pipeline that serves all these RPCs.
+  private List<Operation<?>> cluster(StateMachine machine, MemberChanges changes) {
+    ResponseHeaders headers = core.headers();
+    return List.of(
+        new ClusterOperations.MemberList(machine.membership(), headers),
+        new ClusterOperations.MemberAdd(changes, headers),
+        new ClusterOperations.MemberRemove(changes, headers),
+        new ClusterOperations.MemberUpdate(changes, headers),
+        memberPromote);
+  }
+
+  private List<Operation<?>> maintenance(NodeServices.Parts node, Administration admin) {
+    StateMachine machine = node.machine();
+    ReplicatedState state = machine.state();
+    ResponseHeaders headers = core.headers();
+    long electionNanos = node.config().timing().electionNanos();
+    return List.of(
+        new MaintenanceOperations.Alarm(headers),
+        new MaintenanceOperations.Status(status),
+        new MaintenanceOperations.HashKv(state, headers),
+        new MaintenanceOperations.Hash(state, headers),
+        new MaintenanceOperations.Defragment(admin.defragmentation()),
+        new MaintenanceOperations.Snapshot(
+            admin.snapshots(), machine.space(), machine.timers(), status),
+        new MoveLeader(
+            node.raft(), machine.membership(), admin.health(), machine.timers(), electionNanos),
+        new Downgrade(state, headers, machine.space(), machine.proposer()));
+  }
+
+  private List<Operation<?>> locks(OverloadControl overload) {
+    InProcessClient.Api api =
+        new InProcessClient.Api(
+            core.pipeline(), overload, core.txn(), core.delete(), core.grant(), core.watch());
+    return List.of(
+        new LockOperations.Lock(api),
+        new LockOperations.Unlock(api),
+        new ElectionOperations.Campaign(api),
+        new ElectionOperations.Proclaim(api),
+        new ElectionOperations.Leader(api),
+        new ElectionOperations.Observe(api),
+        new ElectionOperations.Resign(api));
+  }
+
+  /// The pipeline that runs the calls of all [#operations].
   public Pipeline pipeline() {
-    return pipeline;
+    return core.pipeline();
+  }
+
+  public Operations operations() {
+    return operations;
+  }
+
+  /// The limiters, from which a transport reserves the memory of a request before it reads it.
+  public Admission admission() {
+    return admission;
+  }
+
+  public StatusReporter status() {
+    return status;
   }
 
   /// What other members forward to the leader.
@@ -111,6 +165,6 @@ public final class Services {
 
   /// A live view of the open watch streams. Any thread.
   public Collection<OpenWatch> watchStreams() {
-    return Collections.unmodifiableSet(watch.open);
+    return Collections.unmodifiableSet(core.watch().open);
   }
 }

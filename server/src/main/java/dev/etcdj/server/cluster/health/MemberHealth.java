@@ -7,6 +7,8 @@ import dev.etcdj.core.consensus.propose.Connections;
 import dev.etcdj.core.consensus.propose.Timers;
 import dev.etcdj.core.consensus.raftnode.RaftHandle;
 import dev.etcdj.core.membership.Member;
+import dev.etcdj.server.admission.ServingState;
+import dev.etcdj.server.admission.Shedding;
 import dev.etcdj.server.cluster.health.LocalFaults.Fault;
 import dev.etcdj.server.cluster.health.MemberState.Kind;
 import java.util.ArrayList;
@@ -29,7 +31,7 @@ import org.slf4j.LoggerFactory;
 /// A member that cannot serve sheds calls only while a connected voter is better off. So the best
 /// member never sheds, and neither do members that share a fault.
 @ThreadSafe
-public final class MemberHealth implements Connections {
+public final class MemberHealth implements Connections, ServingState {
   /// Where members ask for each other's state.
   public static final String PATH = "/members/health";
 
@@ -141,6 +143,7 @@ public final class MemberHealth implements Connections {
   }
 
   /// Which calls should go to another member.
+  @Override
   public Shedding shedding() {
     return current().shedding();
   }
@@ -157,6 +160,7 @@ public final class MemberHealth implements Connections {
   }
 
   /// Whether this member applies no entries, so that whatever waits for one would hang.
+  @Override
   public boolean isBlocked() {
     return current().fault().fitness() == Fitness.BLOCKED;
   }
@@ -326,6 +330,7 @@ public final class MemberHealth implements Connections {
   }
 
   /// Examines the member now, for a caller that has seen a sign of a fault.
+  @Override
   public void refresh() {
     Fitness before = verdict.fault().fitness();
     if (update().fault().fitness() != before) {

@@ -15,14 +15,15 @@ import dev.etcdj.core.node.Wakeups;
 import dev.etcdj.core.statemachine.apply.SnapshotInstaller;
 import dev.etcdj.core.statemachine.state.ClusterMembership;
 import dev.etcdj.core.statemachine.state.ReplicatedState;
-import dev.etcdj.core.statemachine.wire.ResponseHeaders;
 import dev.etcdj.mvcc.watch.WatchHub;
 import dev.etcdj.proto.etcdserverpb.AlarmType;
 import dev.etcdj.raft.check.LostEntries;
 import dev.etcdj.raft.message.Message;
 import dev.etcdj.server.admission.Admission;
-import dev.etcdj.server.api.pipeline.BigReads;
-import dev.etcdj.server.api.pipeline.ServiceContext;
+import dev.etcdj.server.admission.policy.BigReads;
+import dev.etcdj.server.admission.policy.OverloadControl;
+import dev.etcdj.server.admission.policy.ReadScheduler;
+import dev.etcdj.server.admission.quota.PrefixQuotas;
 import dev.etcdj.server.cluster.capacity.ClusterWatchBacklog;
 import dev.etcdj.server.cluster.capacity.IndexShares;
 import dev.etcdj.server.cluster.corruption.CorruptAlarm;
@@ -47,16 +48,15 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.function.BiConsumer;
 import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
 
 /// A member without ports and threads: a [Node], with admission, health and the cluster's checks.
 ///
 /// The owner drives the [#agents] and then calls [#start]. To shut down, it calls [#stop], stops
 /// driving the agents, and calls [#close].
-///
-/// The core connects its own parts to the outside, in [#addPeerRoutes] and [#serviceContext].
-/// The classes that serve requests receive those parts and never see the core.
 public final class MemberCore implements AutoCloseable {
   /// In this time a replaced member applies the rest of its WAL, so that its store can be saved.
   private static final long REPLACED_EXIT_NANOS = 1_000_000_000L;
@@ -342,33 +342,37 @@ public final class MemberCore implements AutoCloseable {
     watchBacklog.serve(routes, admission.window()::report);
   }
 
-  /// Combines this core's parts with `outside` into the context of the client services.
-  public ServiceContext serviceContext(ServiceParts outside) {
-    ClusterMembership membership = machine.membership();
-    return new ServiceContext(
-        outside.limits(),
-        new ServiceContext.State(
+  /// Builds the overload control for this member's calls. Call it once.
+  ///
+  /// @param prefixQuotas null without a quota file
+  /// @param cachedStoreBytes see [ReadScheduler]
+  public OverloadControl overloadControl(
+      @Nullable PrefixQuotas prefixQuotas,
+      BigReads.Limits readLimits,
+      long cachedStoreBytes,
+      Executor readThreads) {
+    BigReads bigReads =
+        new BigReads(readLimits, admission.largeReads(), admission.listThreads(), readThreads);
+    ReadScheduler reads = new ReadScheduler(machine.state(), admission, cachedStoreBytes, bigReads);
+    OverloadControl control =
+        new OverloadControl(
+            admission,
             machine.state(),
-            membership,
-            machine.applier(),
-            machine.space(),
-            outside.defragmentation(),
-            health),
-        new ServiceContext.Consensus(
-            raft, machine.proposer(), machine.reads(), machine.ids(), outside.changes()),
-        node.leaseRenewals(),
-        node.watches(),
-        machine.timers(),
-        new ResponseHeaders(
-            membership.clusterId(), membership.self(), machine.applier()::headerTerm),
-        new BigReads(
-            outside.bigReadLimits(),
-            admission.largeReads(),
-            admission.listThreads(),
-            outside.bigReadThreads()),
-        admission,
-        outside.snapshots(),
-        outside.watchTimes());
+            health,
+            prefixQuotas,
+            reads,
+            config.limits().maxRequestBytes());
+    health.afterEachCheck(
+        () -> {
+          if (health.hasShedForAPeriod()) {
+            control.endShedCalls();
+          }
+        });
+    return control;
+  }
+
+  public Admission admission() {
+    return admission;
   }
 
   /// Asks the running members whether this one has lost entries that it had acknowledged.

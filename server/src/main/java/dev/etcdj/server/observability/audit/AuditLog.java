@@ -1,6 +1,7 @@
 package dev.etcdj.server.observability.audit;
 
 import com.google.protobuf.MessageLite;
+import dev.etcdj.core.pipeline.RequestRecord;
 import dev.etcdj.core.statemachine.apply.AppliedEntry;
 import dev.etcdj.core.statemachine.state.ApplyResult;
 import dev.etcdj.core.statemachine.wire.RequestNames;
@@ -11,7 +12,6 @@ import dev.etcdj.proto.etcdserverpb.DowngradeRequest;
 import dev.etcdj.proto.etcdserverpb.SnapshotRequest;
 import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.proto.status.RpcError;
-import dev.etcdj.server.api.pipeline.RequestRecord;
 import dev.etcdj.server.config.LogConfig;
 import dev.etcdj.server.observability.logging.RotatingFile;
 import dev.etcdj.server.observability.requests.ProposedRequest;

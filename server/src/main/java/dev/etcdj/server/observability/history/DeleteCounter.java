@@ -2,6 +2,7 @@ package dev.etcdj.server.observability.history;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import com.google.protobuf.ByteString;
+import dev.etcdj.core.pipeline.CallLifecycle;
 import dev.etcdj.core.statemachine.apply.AppliedEntry;
 import dev.etcdj.core.statemachine.apply.ApplyListener;
 import dev.etcdj.core.statemachine.apply.EntryTimes;
@@ -10,7 +11,6 @@ import dev.etcdj.core.statemachine.state.ApplyResult;
 import dev.etcdj.mvcc.KvStore;
 import dev.etcdj.mvcc.StoreEvent;
 import dev.etcdj.proto.check.OwnedBy;
-import dev.etcdj.server.api.pipeline.CallLifecycle;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
@@ -93,7 +93,7 @@ public final class DeleteCounter {
     public void answered(
         AppliedEntry entry, LocalProposals.Taken proposal, EntryTimes times, long applied) {
       hasCaughtUp = true;
-      if (!changes.isEmpty() && proposal.caller() instanceof CallLifecycle call) {
+      if (!changes.isEmpty() && proposal.caller() instanceof CallLifecycle<?> call) {
         client = call.address() + (call.user().isEmpty() ? "" : " (user " + call.user() + ")");
       }
       next.answered(entry, proposal, times, applied);

@@ -2,6 +2,7 @@ package dev.etcdj.server.observability.requests;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.MessageLite;
+import dev.etcdj.core.service.kv.TxnKey;
 import dev.etcdj.proto.etcdserverpb.DeleteRangeRequest;
 import dev.etcdj.proto.etcdserverpb.PutRequest;
 import dev.etcdj.proto.etcdserverpb.RangeRequest;
@@ -35,7 +36,7 @@ public record RequestedRange(ByteString key, ByteString end) {
   }
 
   private static RequestedRange of(TxnRequest txn) {
-    ByteString key = Flow.keyOf(txn);
+    ByteString key = TxnKey.of(txn);
     for (RequestOp op : txn.getSuccessList()) {
       RequestedRange range = op.hasRequestTxn() ? NONE : of(requestOf(op));
       if (range.key.equals(key)) {

@@ -2,6 +2,7 @@ package dev.etcdj.server.observability.slowlog;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import com.google.protobuf.MessageLite;
+import dev.etcdj.core.pipeline.RequestRecord;
 import dev.etcdj.proto.etcdjpb.RequestStage;
 import dev.etcdj.proto.etcdjpb.SlowRequest;
 import dev.etcdj.proto.etcdjpb.SlowRequestsRequest;
@@ -12,7 +13,6 @@ import dev.etcdj.proto.etcdserverpb.RangeRequest;
 import dev.etcdj.proto.etcdserverpb.SnapshotRequest;
 import dev.etcdj.proto.etcdserverpb.TxnRequest;
 import dev.etcdj.proto.status.EtcdException;
-import dev.etcdj.server.api.pipeline.RequestRecord;
 import dev.etcdj.server.observability.requests.RequestText;
 import dev.etcdj.server.observability.requests.RequestedRange;
 import java.time.InstantSource;

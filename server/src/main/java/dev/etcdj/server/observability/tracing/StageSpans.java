@@ -1,11 +1,11 @@
 package dev.etcdj.server.observability.tracing;
 
+import dev.etcdj.core.pipeline.UnaryLifecycle;
 import dev.etcdj.core.statemachine.apply.AppliedEntry;
 import dev.etcdj.core.statemachine.apply.ApplyListener;
 import dev.etcdj.core.statemachine.apply.EntryTimes;
 import dev.etcdj.core.statemachine.apply.LocalProposals;
 import dev.etcdj.server.api.grpc.ContextCall;
-import dev.etcdj.server.api.pipeline.UnaryLifecycle;
 import io.opentelemetry.api.trace.Span;
 import io.opentelemetry.api.trace.Tracer;
 import io.opentelemetry.context.Context;

@@ -5,6 +5,8 @@ import static dev.etcdj.proto.text.KeySeparators.parentOf;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.MessageLite;
+import dev.etcdj.core.pipeline.CallLifecycle;
+import dev.etcdj.core.pipeline.RequestRecord;
 import dev.etcdj.proto.etcdjpb.TopRequest;
 import dev.etcdj.proto.etcdjpb.TopResponse;
 import dev.etcdj.proto.status.EtcdException;
@@ -12,8 +14,6 @@ import dev.etcdj.proto.status.RpcError;
 import dev.etcdj.proto.text.KeySeparators;
 import dev.etcdj.server.admission.Flow;
 import dev.etcdj.server.admission.RequestClass;
-import dev.etcdj.server.api.pipeline.CallLifecycle;
-import dev.etcdj.server.api.pipeline.RequestRecord;
 import dev.etcdj.server.observability.requests.RequestText;
 import dev.etcdj.server.observability.requests.RequestedRange;
 import dev.etcdj.server.observability.traffic.WindowCounts.Amounts;
@@ -90,7 +90,7 @@ public final class Traffic {
     if (weight == 0 || exempt.test(record)) {
       return;
     }
-    CallLifecycle call = record.call();
+    CallLifecycle<?> call = record.call();
     boolean write =
         record.request() == null
             ? RequestClass.of(call.method()) == RequestClass.WRITE
@@ -108,7 +108,7 @@ public final class Traffic {
   }
 
   /// Counts the events of a watch stream for its client and its user. Runs on the stream's loop.
-  public void eventsSent(CallLifecycle stream, long bytes, long nowNanos) {
+  public void eventsSent(CallLifecycle<?> stream, long bytes, long nowNanos) {
     Amounts amounts = new Amounts(0, 0, 0, bytes);
     add(
         new Sample(stream.method(), stream.address(), stream.user(), null, amounts),

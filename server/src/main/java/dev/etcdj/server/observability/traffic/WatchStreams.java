@@ -1,11 +1,11 @@
 package dev.etcdj.server.observability.traffic;
 
 import com.google.protobuf.ByteString;
+import dev.etcdj.core.service.watch.OpenWatch;
 import dev.etcdj.proto.etcdjpb.WatchStreamInfo;
 import dev.etcdj.proto.etcdjpb.WatchStreamsRequest;
 import dev.etcdj.proto.etcdjpb.WatchStreamsResponse;
 import dev.etcdj.proto.etcdjpb.WatchedRange;
-import dev.etcdj.server.api.service.watch.OpenWatch;
 import dev.etcdj.server.observability.requests.RequestText;
 import dev.etcdj.server.observability.requests.RequestedRange;
 import java.util.ArrayList;

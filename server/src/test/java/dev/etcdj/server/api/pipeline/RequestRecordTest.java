@@ -69,7 +69,7 @@ class RequestRecordTest implements RequestObserver {
   }
 
   @Override
-  public void eventsSent(CallLifecycle stream, long bytes) {}
+  public void eventsSent(CallLifecycle<?> stream, long bytes) {}
 
   @BeforeEach
   void observe() {

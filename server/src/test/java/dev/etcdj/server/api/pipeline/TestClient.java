@@ -22,7 +22,7 @@ public final class TestClient implements CallOrigin {
 
   /// One unary call. Its response counts as unread until it is closed.
   public static final class Exchange implements UnaryTransport {
-    private CallLifecycle call;
+    private CallLifecycle<?> call;
 
     /// Null until it is sent.
     public byte[] response;

@@ -18,7 +18,7 @@ public final class OpenCallCount {
     open++;
   }
 
-  public void close(CallLifecycle call) {
+  public void close(CallLifecycle<?> call) {
     call.close();
     Broken.unless(
         --open > 0 || pool.callBytes() == 0,

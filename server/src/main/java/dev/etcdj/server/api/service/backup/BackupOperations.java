@@ -1,23 +1,24 @@
 package dev.etcdj.server.api.service.backup;
 
+import dev.etcdj.core.pipeline.LearnerPolicy;
+import dev.etcdj.core.pipeline.Operation;
+import dev.etcdj.core.pipeline.UnaryCall;
+import dev.etcdj.core.pipeline.UnaryOperation;
 import dev.etcdj.core.statemachine.auth.Permission;
 import dev.etcdj.proto.etcdjpb.BackupRequest;
 import dev.etcdj.proto.etcdjpb.BackupResponse;
+import dev.etcdj.proto.etcdserverpb.ResponseHeader;
 import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.proto.status.RpcError;
-import dev.etcdj.server.api.pipeline.LearnerPolicy;
-import dev.etcdj.server.api.pipeline.Operation;
-import dev.etcdj.server.api.pipeline.ServiceContext;
-import dev.etcdj.server.api.pipeline.UnaryCall;
-import dev.etcdj.server.api.pipeline.UnaryOperation;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// `etcdjpb.Backup`. As in `Maintenance`, any user may read the status, and only root may act.
 public final class BackupOperations {
-  private final ServiceContext context;
+  private final Supplier<ResponseHeader> header;
 
   /// Set before any port listens, read by the calls; null without `--backup-url`.
   private volatile @Nullable Control control;
@@ -33,8 +34,8 @@ public final class BackupOperations {
     CompletableFuture<Void> claim();
   }
 
-  public BackupOperations(ServiceContext context) {
-    this.context = context;
+  public BackupOperations(Supplier<ResponseHeader> header) {
+    this.header = header;
   }
 
   public void connect(Control backup) {
@@ -87,9 +88,7 @@ public final class BackupOperations {
     }
 
     private BackupResponse response(Control backup) {
-      return backup.status().toBuilder()
-          .setHeader(context.headers().message(context.stores().kv().revision()))
-          .build();
+      return backup.status().toBuilder().setHeader(header.get()).build();
     }
   }
 

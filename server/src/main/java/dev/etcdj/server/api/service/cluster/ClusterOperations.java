@@ -2,9 +2,14 @@ package dev.etcdj.server.api.service.cluster;
 
 import com.google.protobuf.MessageLite;
 import dev.etcdj.core.consensus.propose.Proposer;
+import dev.etcdj.core.membership.Membership;
+import dev.etcdj.core.pipeline.LearnerPolicy;
+import dev.etcdj.core.pipeline.UnaryCall;
+import dev.etcdj.core.pipeline.UnaryOperation;
 import dev.etcdj.core.statemachine.auth.AuthInfo;
 import dev.etcdj.core.statemachine.auth.Permission;
 import dev.etcdj.core.statemachine.state.ApplyResult;
+import dev.etcdj.core.statemachine.wire.ResponseHeaders;
 import dev.etcdj.proto.etcdserverpb.Member;
 import dev.etcdj.proto.etcdserverpb.MemberAddRequest;
 import dev.etcdj.proto.etcdserverpb.MemberAddResponse;
@@ -18,10 +23,6 @@ import dev.etcdj.proto.etcdserverpb.MemberUpdateRequest;
 import dev.etcdj.proto.etcdserverpb.MemberUpdateResponse;
 import dev.etcdj.proto.etcdserverpb.ResponseHeader;
 import dev.etcdj.proto.status.RpcError;
-import dev.etcdj.server.api.pipeline.LearnerPolicy;
-import dev.etcdj.server.api.pipeline.ServiceContext;
-import dev.etcdj.server.api.pipeline.UnaryCall;
-import dev.etcdj.server.api.pipeline.UnaryOperation;
 import dev.etcdj.server.cluster.reconfig.MemberChanges;
 import dev.etcdj.server.config.Urls;
 import java.util.List;
@@ -32,14 +33,16 @@ public final class ClusterOperations {
 
   /// CLUS-50..52.
   public static final class MemberList extends UnaryOperation<MemberListRequest> {
-    private final ServiceContext context;
+    private final Membership membership;
+    private final ResponseHeaders headers;
 
-    public MemberList(ServiceContext context) {
+    public MemberList(Membership membership, ResponseHeaders headers) {
       super(
           "etcdserverpb.Cluster/MemberList",
           MemberListRequest.getDefaultInstance(),
           LearnerPolicy.REFUSED);
-      this.context = context;
+      this.membership = membership;
+      this.headers = headers;
     }
 
     @Override
@@ -56,23 +59,25 @@ public final class ClusterOperations {
     protected void read(UnaryCall<MemberListRequest> call) {
       call.reply(
           MemberListResponse.newBuilder()
-              .setHeader(context.headers().message(0))
-              .addAllMembers(messages(context.membership().members()))
+              .setHeader(headers.message(0))
+              .addAllMembers(messages(membership.members()))
               .build());
     }
   }
 
   /// A change of the members. Is answered with all of them as they are after it (CLUS-64).
   private abstract static class Change<Q extends MessageLite> extends UnaryOperation<Q> {
-    private final ServiceContext context;
+    private final MemberChanges changes;
+    private final ResponseHeaders headers;
 
-    Change(ServiceContext context, String method, Q example) {
+    Change(MemberChanges changes, ResponseHeaders headers, String method, Q example) {
       super("etcdserverpb.Cluster/" + method, example, LearnerPolicy.REFUSED);
-      this.context = context;
+      this.changes = changes;
+      this.headers = headers;
     }
 
     final MemberChanges changes() {
-      return context.changes();
+      return changes;
     }
 
     abstract MessageLite response(Q request, ResponseHeader header, List<Member> members);
@@ -93,14 +98,14 @@ public final class ClusterOperations {
       if (!(result instanceof ApplyResult.Members(var members))) {
         throw new IllegalStateException(name() + " came to " + result);
       }
-      call.reply(response(call.request(), context.headers().message(0), messages(members)));
+      call.reply(response(call.request(), headers.message(0), messages(members)));
     }
   }
 
   /// CLUS-75..79.
   public static final class MemberAdd extends Change<MemberAddRequest> {
-    public MemberAdd(ServiceContext context) {
-      super(context, "MemberAdd", MemberAddRequest.getDefaultInstance());
+    public MemberAdd(MemberChanges changes, ResponseHeaders headers) {
+      super(changes, headers, "MemberAdd", MemberAddRequest.getDefaultInstance());
     }
 
     @Override
@@ -134,8 +139,8 @@ public final class ClusterOperations {
 
   /// CLUS-82..85.
   public static final class MemberRemove extends Change<MemberRemoveRequest> {
-    public MemberRemove(ServiceContext context) {
-      super(context, "MemberRemove", MemberRemoveRequest.getDefaultInstance());
+    public MemberRemove(MemberChanges changes, ResponseHeaders headers) {
+      super(changes, headers, "MemberRemove", MemberRemoveRequest.getDefaultInstance());
     }
 
     @Override
@@ -152,8 +157,8 @@ public final class ClusterOperations {
 
   /// CLUS-95, CLUS-96.
   public static final class MemberUpdate extends Change<MemberUpdateRequest> {
-    public MemberUpdate(ServiceContext context) {
-      super(context, "MemberUpdate", MemberUpdateRequest.getDefaultInstance());
+    public MemberUpdate(MemberChanges changes, ResponseHeaders headers) {
+      super(changes, headers, "MemberUpdate", MemberUpdateRequest.getDefaultInstance());
     }
 
     @Override
@@ -176,8 +181,8 @@ public final class ClusterOperations {
 
   /// CLUS-100..103.
   public static final class MemberPromote extends Change<MemberPromoteRequest> {
-    public MemberPromote(ServiceContext context) {
-      super(context, "MemberPromote", MemberPromoteRequest.getDefaultInstance());
+    public MemberPromote(MemberChanges changes, ResponseHeaders headers) {
+      super(changes, headers, "MemberPromote", MemberPromoteRequest.getDefaultInstance());
     }
 
     @Override

@@ -1,6 +1,11 @@
 package dev.etcdj.server.api.service.inspect;
 
 import com.google.protobuf.Message;
+import dev.etcdj.core.pipeline.CallErrors;
+import dev.etcdj.core.pipeline.LearnerPolicy;
+import dev.etcdj.core.pipeline.Operation;
+import dev.etcdj.core.pipeline.UnaryCall;
+import dev.etcdj.core.pipeline.UnaryOperation;
 import dev.etcdj.core.refusal.RefusalReason;
 import dev.etcdj.core.statemachine.auth.Permission;
 import dev.etcdj.proto.etcdjpb.DescribeRequest;
@@ -21,20 +26,16 @@ import dev.etcdj.proto.etcdjpb.UsageRequest;
 import dev.etcdj.proto.etcdjpb.UsageResponse;
 import dev.etcdj.proto.etcdjpb.WatchStreamsRequest;
 import dev.etcdj.proto.etcdjpb.WatchStreamsResponse;
+import dev.etcdj.proto.etcdserverpb.ResponseHeader;
 import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.proto.status.RpcError;
-import dev.etcdj.server.api.pipeline.CallErrors;
-import dev.etcdj.server.api.pipeline.LearnerPolicy;
-import dev.etcdj.server.api.pipeline.Operation;
-import dev.etcdj.server.api.pipeline.ServiceContext;
-import dev.etcdj.server.api.pipeline.UnaryCall;
-import dev.etcdj.server.api.pipeline.UnaryOperation;
 import dev.etcdj.server.transport.http.Route;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// `etcdjpb.Inspect`. The responses name keys and users, so only root may call. No call needs a
@@ -50,17 +51,17 @@ public final class InspectOperations {
   public final Report<RevisionTimesRequest, RevisionTimesResponse> revisionTimes;
   public final Report<HistoryRequest, HistoryResponse> history;
 
-  public InspectOperations(ServiceContext context) {
-    usage = new Report<>(context, "Usage", UsageRequest.getDefaultInstance());
-    top = new Report<>(context, "Top", TopRequest.getDefaultInstance());
-    watchStreams = new Report<>(context, "WatchStreams", WatchStreamsRequest.getDefaultInstance());
-    leaseHolders = new Report<>(context, "LeaseHolders", LeaseHoldersRequest.getDefaultInstance());
-    slowRequests = new Report<>(context, "SlowRequests", SlowRequestsRequest.getDefaultInstance());
-    quotas = new Report<>(context, "Quotas", QuotasRequest.getDefaultInstance());
-    describe = new Report<>(context, "Describe", DescribeRequest.getDefaultInstance());
+  public InspectOperations(Supplier<ResponseHeader> header) {
+    usage = new Report<>(header, "Usage", UsageRequest.getDefaultInstance());
+    top = new Report<>(header, "Top", TopRequest.getDefaultInstance());
+    watchStreams = new Report<>(header, "WatchStreams", WatchStreamsRequest.getDefaultInstance());
+    leaseHolders = new Report<>(header, "LeaseHolders", LeaseHoldersRequest.getDefaultInstance());
+    slowRequests = new Report<>(header, "SlowRequests", SlowRequestsRequest.getDefaultInstance());
+    quotas = new Report<>(header, "Quotas", QuotasRequest.getDefaultInstance());
+    describe = new Report<>(header, "Describe", DescribeRequest.getDefaultInstance());
     revisionTimes =
-        new Report<>(context, "RevisionTimes", RevisionTimesRequest.getDefaultInstance());
-    history = new Report<>(context, "History", HistoryRequest.getDefaultInstance());
+        new Report<>(header, "RevisionTimes", RevisionTimesRequest.getDefaultInstance());
+    history = new Report<>(header, "History", HistoryRequest.getDefaultInstance());
   }
 
   public List<Operation<?>> all() {
@@ -80,14 +81,14 @@ public final class InspectOperations {
   public static final class Report<Q extends Message, R extends Message> extends UnaryOperation<Q> {
     private record Source<Q, R>(Executor executor, Function<Q, R> build) {}
 
-    private final ServiceContext context;
+    private final Supplier<ResponseHeader> header;
 
     /// Set before any port listens, and read by the event loops.
     private volatile @Nullable Source<Q, R> source;
 
-    private Report(ServiceContext context, String method, Q example) {
+    private Report(Supplier<ResponseHeader> header, String method, Q example) {
       super("etcdjpb.Inspect/" + method, example, LearnerPolicy.SERVED);
-      this.context = context;
+      this.header = header;
     }
 
     /// @param executor runs `build`; a call that it rejects fails with `too many requests`
@@ -153,9 +154,7 @@ public final class InspectOperations {
         Message.Builder response = build.apply(request).toBuilder();
         Message complete =
             response
-                .setField(
-                    response.getDescriptorForType().findFieldByName("header"),
-                    context.headers().message(context.stores().kv().revision()))
+                .setField(response.getDescriptorForType().findFieldByName("header"), header.get())
                 .build();
         call.loop().execute(() -> call.reply(complete));
       } catch (RuntimeException e) {

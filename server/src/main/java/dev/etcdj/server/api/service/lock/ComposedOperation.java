@@ -1,15 +1,16 @@
 package dev.etcdj.server.api.service.lock;
 
 import com.google.protobuf.MessageLite;
+import dev.etcdj.core.pipeline.Call;
+import dev.etcdj.core.pipeline.CallErrors;
+import dev.etcdj.core.pipeline.LearnerPolicy;
+import dev.etcdj.core.pipeline.UnaryCall;
+import dev.etcdj.core.pipeline.UnaryOperation;
 import dev.etcdj.core.statemachine.auth.Permission;
 import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.proto.status.RpcError;
+import dev.etcdj.server.admission.RequestClass;
 import dev.etcdj.server.api.concurrency.Pending;
-import dev.etcdj.server.api.pipeline.Call;
-import dev.etcdj.server.api.pipeline.CallErrors;
-import dev.etcdj.server.api.pipeline.LearnerPolicy;
-import dev.etcdj.server.api.pipeline.UnaryCall;
-import dev.etcdj.server.api.pipeline.UnaryOperation;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 
@@ -44,7 +45,7 @@ abstract class ComposedOperation<Q extends MessageLite, R extends MessageLite>
 
   @Override
   protected final void read(UnaryCall<Q> call) {
-    InProcessClient client = new InProcessClient(api, call, requestClass());
+    InProcessClient client = new InProcessClient(api, call, RequestClass.of(name()));
     Pending<R> pending = compose(client, call.request());
     call.onClose(pending.cancel());
     var _ =

@@ -1,5 +1,10 @@
 package dev.etcdj.server.api.service.lock;
 
+import dev.etcdj.core.pipeline.Access;
+import dev.etcdj.core.pipeline.LearnerPolicy;
+import dev.etcdj.core.pipeline.StreamCall;
+import dev.etcdj.core.pipeline.StreamHandler;
+import dev.etcdj.core.pipeline.StreamOperation;
 import dev.etcdj.core.statemachine.auth.Permission;
 import dev.etcdj.proto.v3electionpb.CampaignRequest;
 import dev.etcdj.proto.v3electionpb.CampaignResponse;
@@ -9,13 +14,9 @@ import dev.etcdj.proto.v3electionpb.ProclaimRequest;
 import dev.etcdj.proto.v3electionpb.ProclaimResponse;
 import dev.etcdj.proto.v3electionpb.ResignRequest;
 import dev.etcdj.proto.v3electionpb.ResignResponse;
+import dev.etcdj.server.admission.RequestClass;
 import dev.etcdj.server.api.concurrency.LeaderElections;
 import dev.etcdj.server.api.concurrency.Pending;
-import dev.etcdj.server.api.pipeline.Access;
-import dev.etcdj.server.api.pipeline.LearnerPolicy;
-import dev.etcdj.server.api.pipeline.StreamCall;
-import dev.etcdj.server.api.pipeline.StreamHandler;
-import dev.etcdj.server.api.pipeline.StreamOperation;
 
 /// `v3electionpb.Election`.
 public final class ElectionOperations {
@@ -85,7 +86,7 @@ public final class ElectionOperations {
 
     @Override
     protected StreamHandler<LeaderRequest> open(StreamCall call, Access access) {
-      return new ObserveHandler(new InProcessClient(api, call, requestClass()), call);
+      return new ObserveHandler(new InProcessClient(api, call, RequestClass.of(name())), call);
     }
   }
 }

@@ -3,6 +3,13 @@ package dev.etcdj.server.api.service.lock;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.MessageLite;
 import com.google.protobuf.Parser;
+import dev.etcdj.core.pipeline.CallExecutor;
+import dev.etcdj.core.pipeline.CallOrigin;
+import dev.etcdj.core.pipeline.Pipeline;
+import dev.etcdj.core.pipeline.UnaryLifecycle;
+import dev.etcdj.core.pipeline.UnaryOperation;
+import dev.etcdj.core.pipeline.UnaryTransport;
+import dev.etcdj.core.service.watch.WatchOperations;
 import dev.etcdj.proto.etcdserverpb.DeleteRangeRequest;
 import dev.etcdj.proto.etcdserverpb.DeleteRangeResponse;
 import dev.etcdj.proto.etcdserverpb.LeaseGrantRequest;
@@ -13,14 +20,8 @@ import dev.etcdj.proto.etcdserverpb.WatchCreateRequest;
 import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.proto.wire.WireMessage;
 import dev.etcdj.server.admission.RequestClass;
+import dev.etcdj.server.admission.policy.OverloadControl;
 import dev.etcdj.server.api.concurrency.RecipeClient;
-import dev.etcdj.server.api.pipeline.CallExecutor;
-import dev.etcdj.server.api.pipeline.CallOrigin;
-import dev.etcdj.server.api.pipeline.Pipeline;
-import dev.etcdj.server.api.pipeline.UnaryLifecycle;
-import dev.etcdj.server.api.pipeline.UnaryOperation;
-import dev.etcdj.server.api.pipeline.UnaryTransport;
-import dev.etcdj.server.api.service.watch.WatchOperations;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
@@ -30,6 +31,7 @@ public final class InProcessClient implements RecipeClient {
   /// The operations that locks and elections stand on.
   public record Api(
       Pipeline pipeline,
+      OverloadControl overload,
       UnaryOperation<TxnRequest> txn,
       UnaryOperation<DeleteRangeRequest> delete,
       UnaryOperation<LeaseGrantRequest> grant,
@@ -77,7 +79,7 @@ public final class InProcessClient implements RecipeClient {
     Result<R> result = new Result<>(origin.loop(), responses, new CompletableFuture<>());
     UnaryLifecycle<Q> call = new UnaryLifecycle<>(api.pipeline(), operation, origin, result);
     // Work that has begun is finished, or undone, ahead of new writes.
-    call.admitNested(written ? RequestClass.CONTROL : requestClass);
+    call.admit(api.overload().acquireNested(call, written ? RequestClass.CONTROL : requestClass));
     call.start(request, null);
     return result.future.whenComplete(
         (_, _) -> {

@@ -1,5 +1,9 @@
 package dev.etcdj.server.api.service.lock;
 
+import dev.etcdj.core.pipeline.CallErrors;
+import dev.etcdj.core.pipeline.CallOrigin;
+import dev.etcdj.core.pipeline.StreamLifecycle;
+import dev.etcdj.core.pipeline.StreamTransport;
 import dev.etcdj.mvcc.watch.WatchStream;
 import dev.etcdj.proto.check.OwnedBy;
 import dev.etcdj.proto.etcdserverpb.WatchCreateRequest;
@@ -8,12 +12,7 @@ import dev.etcdj.proto.etcdserverpb.WatchResponse;
 import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.proto.status.RpcError;
 import dev.etcdj.proto.wire.WireMessage;
-import dev.etcdj.server.admission.RequestClass;
 import dev.etcdj.server.api.concurrency.RecipeClient;
-import dev.etcdj.server.api.pipeline.CallErrors;
-import dev.etcdj.server.api.pipeline.CallOrigin;
-import dev.etcdj.server.api.pipeline.StreamLifecycle;
-import dev.etcdj.server.api.pipeline.StreamTransport;
 import java.util.ArrayDeque;
 import java.util.List;
 import java.util.Queue;
@@ -35,10 +34,10 @@ final class InProcessWatch implements StreamTransport, RecipeClient.Watching {
     this.call = new StreamLifecycle<>(api.pipeline(), api.watch(), origin, this);
     this.requests = new ArrayDeque<>(requests);
     this.listener = listener;
+    call.admit(api.overload().acquireNested(call));
   }
 
   InProcessWatch begin() {
-    call.admitNested(RequestClass.WATCH);
     call.start();
     return this;
   }

@@ -1,13 +1,13 @@
 package dev.etcdj.server.api.service.lock;
 
 import com.google.protobuf.ByteString;
+import dev.etcdj.core.pipeline.StreamCall;
+import dev.etcdj.core.pipeline.StreamHandler;
 import dev.etcdj.proto.v3electionpb.LeaderRequest;
 import dev.etcdj.proto.v3electionpb.LeaderResponse;
 import dev.etcdj.proto.wire.WireMessage;
 import dev.etcdj.server.admission.Admission;
 import dev.etcdj.server.api.concurrency.LeaderObserver;
-import dev.etcdj.server.api.pipeline.StreamCall;
-import dev.etcdj.server.api.pipeline.StreamHandler;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
@@ -56,7 +56,9 @@ final class ObserveHandler implements StreamHandler<LeaderRequest>, LeaderObserv
     if (leader == null) {
       return;
     }
-    if (!paused && call.isReady() && call.reserve(leader.getSerializedSize())) {
+    if (!paused
+        && call.isReady()
+        && call.permit().flowControl().reserve(leader.getSerializedSize())) {
       newest = null;
       call.send(WireMessage.of(leader));
     } else if (paused || leader.getSerializedSize() > Admission.UNCOUNTED_BYTES) {

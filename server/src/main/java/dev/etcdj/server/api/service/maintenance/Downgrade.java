@@ -1,17 +1,20 @@
 package dev.etcdj.server.api.service.maintenance;
 
+import dev.etcdj.core.consensus.propose.Proposer;
+import dev.etcdj.core.pipeline.LearnerPolicy;
+import dev.etcdj.core.pipeline.UnaryCall;
+import dev.etcdj.core.pipeline.UnaryOperation;
 import dev.etcdj.core.statemachine.auth.Permission;
+import dev.etcdj.core.statemachine.space.StoreSpace;
 import dev.etcdj.core.statemachine.state.ApplyResult;
+import dev.etcdj.core.statemachine.state.ReplicatedState;
+import dev.etcdj.core.statemachine.wire.ResponseHeaders;
 import dev.etcdj.proto.etcdserverpb.DowngradeRequest;
 import dev.etcdj.proto.etcdserverpb.DowngradeResponse;
 import dev.etcdj.proto.etcdserverpb.InternalRaftRequest;
 import dev.etcdj.proto.membershippb.DowngradeInfoSetRequest;
 import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.proto.status.RpcError;
-import dev.etcdj.server.api.pipeline.LearnerPolicy;
-import dev.etcdj.server.api.pipeline.ServiceContext;
-import dev.etcdj.server.api.pipeline.UnaryCall;
-import dev.etcdj.server.api.pipeline.UnaryOperation;
 import dev.etcdj.server.cluster.version.ReleaseNumber;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -22,14 +25,21 @@ import org.slf4j.LoggerFactory;
 public final class Downgrade extends UnaryOperation<DowngradeRequest> {
   private static final Logger LOG = LoggerFactory.getLogger(Downgrade.class);
 
-  private final ServiceContext context;
+  private final ReplicatedState state;
+  private final ResponseHeaders headers;
+  private final StoreSpace space;
+  private final Proposer proposer;
 
-  public Downgrade(ServiceContext context) {
+  public Downgrade(
+      ReplicatedState state, ResponseHeaders headers, StoreSpace space, Proposer proposer) {
     super(
         "etcdserverpb.Maintenance/Downgrade",
         DowngradeRequest.getDefaultInstance(),
         LearnerPolicy.REFUSED);
-    this.context = context;
+    this.state = state;
+    this.headers = headers;
+    this.space = space;
+    this.proposer = proposer;
   }
 
   @Override
@@ -48,7 +58,7 @@ public final class Downgrade extends UnaryOperation<DowngradeRequest> {
   protected void read(UnaryCall<DowngradeRequest> call) {
     DowngradeRequest request = call.request();
     check(request);
-    String running = context.stores().downgrade().target();
+    String running = state.downgrade().target();
     if (request.getAction() == DowngradeRequest.DowngradeAction.CANCEL) {
       if (running == null) {
         reply(call); // nobody needs to know that there was nothing to do
@@ -66,7 +76,7 @@ public final class Downgrade extends UnaryOperation<DowngradeRequest> {
     }
     // The response has no place for a warning, so the validation fails. The downgrade itself goes
     // on, because the operator can start etcd with a larger quota than this member has.
-    String shortage = context.state().space().etcdQuota().shortage();
+    String shortage = space.etcdQuota().shortage();
     if (request.getAction() == DowngradeRequest.DowngradeAction.ENABLE) {
       if (shortage != null) {
         LOG.atWarn().addKeyValue("reason", shortage).log("raise the quota before you start etcd");
@@ -101,30 +111,28 @@ public final class Downgrade extends UnaryOperation<DowngradeRequest> {
                 .setVer(target.clusterVersion())
                 .build();
     call.waitsFor(
-        context
-            .proposer()
-            .propose(
-                InternalRaftRequest.DOWNGRADE_INFO_SET_FIELD_NUMBER,
-                job,
-                result -> {
-                  if (result instanceof ApplyResult.Refused(var why)) {
-                    call.failed(why);
-                  } else {
-                    call.loop().execute(() -> reply(call));
-                  }
-                }));
+        proposer.propose(
+            InternalRaftRequest.DOWNGRADE_INFO_SET_FIELD_NUMBER,
+            job,
+            result -> {
+              if (result instanceof ApplyResult.Refused(var why)) {
+                call.failed(why);
+              } else {
+                call.loop().execute(() -> reply(call));
+              }
+            }));
   }
 
   private void reply(UnaryCall<DowngradeRequest> call) {
     call.reply(
         DowngradeResponse.newBuilder()
-            .setHeader(context.headers().message(context.stores().kv().revision()))
+            .setHeader(headers.message(state.kv().revision()))
             .setVersion(clusterVersion().toString())
             .build());
   }
 
   private ReleaseNumber clusterVersion() {
-    String decided = context.membership().clusterVersion();
+    String decided = state.membership().clusterVersion();
     ReleaseNumber version = decided == null ? null : ReleaseNumber.parse(decided);
     if (version == null) {
       throw RpcError.CLUSTER_VERSION_UNAVAILABLE.exception();

@@ -1,7 +1,20 @@
 package dev.etcdj.server.api.service.maintenance;
 
+import dev.etcdj.core.consensus.propose.Timers;
+import dev.etcdj.core.pipeline.Access;
+import dev.etcdj.core.pipeline.CallErrors;
+import dev.etcdj.core.pipeline.LearnerPolicy;
+import dev.etcdj.core.pipeline.ProposedOperation;
+import dev.etcdj.core.pipeline.StreamCall;
+import dev.etcdj.core.pipeline.StreamHandler;
+import dev.etcdj.core.pipeline.StreamOperation;
+import dev.etcdj.core.pipeline.UnaryCall;
+import dev.etcdj.core.pipeline.UnaryOperation;
 import dev.etcdj.core.statemachine.auth.Permission;
+import dev.etcdj.core.statemachine.space.StoreSpace;
 import dev.etcdj.core.statemachine.state.ApplyResult;
+import dev.etcdj.core.statemachine.state.ReplicatedState;
+import dev.etcdj.core.statemachine.wire.ResponseHeaders;
 import dev.etcdj.mvcc.HashResult;
 import dev.etcdj.proto.check.StorageException;
 import dev.etcdj.proto.etcdserverpb.AlarmRequest;
@@ -17,18 +30,12 @@ import dev.etcdj.proto.etcdserverpb.SnapshotRequest;
 import dev.etcdj.proto.etcdserverpb.StatusRequest;
 import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.proto.status.RpcError;
-import dev.etcdj.server.api.pipeline.Access;
-import dev.etcdj.server.api.pipeline.CallErrors;
-import dev.etcdj.server.api.pipeline.LearnerPolicy;
-import dev.etcdj.server.api.pipeline.ProposedOperation;
-import dev.etcdj.server.api.pipeline.ServiceContext;
-import dev.etcdj.server.api.pipeline.StreamCall;
-import dev.etcdj.server.api.pipeline.StreamHandler;
-import dev.etcdj.server.api.pipeline.StreamOperation;
-import dev.etcdj.server.api.pipeline.UnaryCall;
-import dev.etcdj.server.api.pipeline.UnaryOperation;
-import dev.etcdj.server.api.pipeline.WorkerThreads;
+import dev.etcdj.server.admission.WorkerThreads;
+import dev.etcdj.server.durable.defrag.Defragmentation;
+import dev.etcdj.server.durable.snapshot.SnapshotSource;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Semaphore;
+import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -70,14 +77,16 @@ public final class MaintenanceOperations {
     /// Each walks the whole history.
     private final MaintenanceQueue queue = new MaintenanceQueue(4);
 
-    private final ServiceContext context;
+    private final ReplicatedState state;
+    private final ResponseHeaders headers;
 
-    public HashKv(ServiceContext context) {
+    public HashKv(ReplicatedState state, ResponseHeaders headers) {
       super(
           "etcdserverpb.Maintenance/HashKV",
           HashKVRequest.getDefaultInstance(),
           LearnerPolicy.REFUSED);
-      this.context = context;
+      this.state = state;
+      this.headers = headers;
     }
 
     @Override
@@ -97,7 +106,7 @@ public final class MaintenanceOperations {
 
     private void hash(UnaryCall<HashKVRequest> call) {
       try {
-        HashResult hash = context.stores().kv().hash(call.request().getRevision());
+        HashResult hash = state.kv().hash(call.request().getRevision());
         call.loop().execute(() -> call.reply(answer(hash)));
       } catch (RuntimeException e) {
         call.loop().execute(() -> CallErrors.thrown(call, name(), e));
@@ -108,7 +117,7 @@ public final class MaintenanceOperations {
 
     private HashKVResponse answer(HashResult hash) {
       return HashKVResponse.newBuilder()
-          .setHeader(context.headers().message(hash.currentRevision()))
+          .setHeader(headers.message(hash.currentRevision()))
           .setHash(hash.hash())
           .setCompactRevision(hash.compactRevision())
           .setHashRevision(hash.hashRevision())
@@ -125,16 +134,24 @@ public final class MaintenanceOperations {
     /// Paused backups that have left the queue. Each may need a file as large as the store.
     final Semaphore paused = new Semaphore(8);
 
-    private final ServiceContext context;
+    final Supplier<CompletableFuture<SnapshotSource>> snapshots;
+    final StoreSpace space;
+    final Timers timers;
     private final StatusReporter reporter;
 
-    public Snapshot(ServiceContext context, StatusReporter reporter) {
+    public Snapshot(
+        Supplier<CompletableFuture<SnapshotSource>> snapshots,
+        StoreSpace space,
+        Timers timers,
+        StatusReporter reporter) {
       super(
           "etcdserverpb.Maintenance/Snapshot",
           SnapshotRequest.getDefaultInstance(),
           LearnerPolicy.SERVED,
           true);
-      this.context = context;
+      this.snapshots = snapshots;
+      this.space = space;
+      this.timers = timers;
       this.reporter = reporter;
     }
 
@@ -145,7 +162,7 @@ public final class MaintenanceOperations {
 
     @Override
     protected StreamHandler<SnapshotRequest> open(StreamCall call, Access access) {
-      return new SnapshotHandler(this, context, reporter.storageVersion(), call, access);
+      return new SnapshotHandler(this, reporter.storageVersion(), call, access);
     }
   }
 
@@ -154,12 +171,14 @@ public final class MaintenanceOperations {
     /// It holds a read transaction while it walks the whole store.
     private final MaintenanceQueue queue = new MaintenanceQueue(1);
 
-    private final ServiceContext context;
+    private final ReplicatedState state;
+    private final ResponseHeaders headers;
 
-    public Hash(ServiceContext context) {
+    public Hash(ReplicatedState state, ResponseHeaders headers) {
       super(
           "etcdserverpb.Maintenance/Hash", HashRequest.getDefaultInstance(), LearnerPolicy.REFUSED);
-      this.context = context;
+      this.state = state;
+      this.headers = headers;
     }
 
     @Override
@@ -179,11 +198,11 @@ public final class MaintenanceOperations {
 
     private void hash(UnaryCall<HashRequest> call) {
       try {
-        long revision = context.stores().kv().revision();
+        long revision = state.kv().revision();
         HashResponse answer =
             HashResponse.newBuilder()
-                .setHeader(context.headers().message(revision))
-                .setHash(context.stores().kv().hashAll())
+                .setHeader(headers.message(revision))
+                .setHash(state.kv().hashAll())
                 .build();
         call.loop().execute(() -> call.reply(answer));
       } catch (RuntimeException e) {
@@ -201,14 +220,14 @@ public final class MaintenanceOperations {
     /// It needs the size of the store on the disk.
     private final MaintenanceQueue queue = new MaintenanceQueue(1);
 
-    private final ServiceContext context;
+    private final Defragmentation defragmentation;
 
-    public Defragment(ServiceContext context) {
+    public Defragment(Defragmentation defragmentation) {
       super(
           "etcdserverpb.Maintenance/Defragment",
           DefragmentRequest.getDefaultInstance(),
           LearnerPolicy.REFUSED);
-      this.context = context;
+      this.defragmentation = defragmentation;
     }
 
     @Override
@@ -223,7 +242,7 @@ public final class MaintenanceOperations {
 
     @Override
     protected void read(UnaryCall<DefragmentRequest> call) {
-      Runnable work = context.state().defragmentation().request();
+      Runnable work = defragmentation.request();
       queue.begin(call, () -> WorkerThreads.start("defragment", () -> defragment(call, work)));
     }
 
@@ -245,16 +264,16 @@ public final class MaintenanceOperations {
   }
 
   public static final class Alarm extends ProposedOperation<AlarmRequest, ApplyResult.Alarms> {
-    private final ServiceContext context;
+    private final ResponseHeaders headers;
 
-    public Alarm(ServiceContext context) {
+    public Alarm(ResponseHeaders headers) {
       super(
           "etcdserverpb.Maintenance/Alarm",
           AlarmRequest.getDefaultInstance(),
           LearnerPolicy.REFUSED,
           InternalRaftRequest.ALARM_FIELD_NUMBER,
           ApplyResult.Alarms.class);
-      this.context = context;
+      this.headers = headers;
     }
 
     @Override
@@ -276,7 +295,7 @@ public final class MaintenanceOperations {
     protected void answer(UnaryCall<AlarmRequest> call, ApplyResult.Alarms result) {
       call.reply(
           AlarmResponse.newBuilder()
-              .setHeader(context.headers().message(result.revision()))
+              .setHeader(headers.message(result.revision()))
               .addAllAlarms(result.alarms())
               .build());
     }

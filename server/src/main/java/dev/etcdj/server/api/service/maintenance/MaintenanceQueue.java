@@ -1,9 +1,9 @@
 package dev.etcdj.server.api.service.maintenance;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import dev.etcdj.core.pipeline.Call;
+import dev.etcdj.core.pipeline.CallErrors;
 import dev.etcdj.core.refusal.RefusalReason;
-import dev.etcdj.server.api.pipeline.Call;
-import dev.etcdj.server.api.pipeline.CallErrors;
 import java.util.LinkedHashSet;
 import java.util.SequencedSet;
 

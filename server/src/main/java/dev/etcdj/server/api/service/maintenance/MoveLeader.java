@@ -1,16 +1,19 @@
 package dev.etcdj.server.api.service.maintenance;
 
+import dev.etcdj.core.consensus.propose.Timers;
 import dev.etcdj.core.consensus.raftnode.LeaderNews;
+import dev.etcdj.core.consensus.raftnode.RaftHandle;
 import dev.etcdj.core.consensus.raftnode.RaftView;
 import dev.etcdj.core.membership.Member;
+import dev.etcdj.core.membership.Membership;
+import dev.etcdj.core.pipeline.LearnerPolicy;
+import dev.etcdj.core.pipeline.UnaryCall;
+import dev.etcdj.core.pipeline.UnaryOperation;
 import dev.etcdj.core.statemachine.auth.Permission;
 import dev.etcdj.proto.etcdserverpb.MoveLeaderRequest;
 import dev.etcdj.proto.etcdserverpb.MoveLeaderResponse;
 import dev.etcdj.proto.status.RpcError;
-import dev.etcdj.server.api.pipeline.LearnerPolicy;
-import dev.etcdj.server.api.pipeline.ServiceContext;
-import dev.etcdj.server.api.pipeline.UnaryCall;
-import dev.etcdj.server.api.pipeline.UnaryOperation;
+import dev.etcdj.server.cluster.health.MemberHealth;
 import java.util.concurrent.TimeUnit;
 
 /// `Maintenance.MoveLeader` (CLUS-105..107): hands leadership to the member that the caller names,
@@ -23,14 +26,27 @@ public final class MoveLeader extends UnaryOperation<MoveLeaderRequest> {
   /// Each polls from a timer until the leader has changed.
   private final MaintenanceQueue queue = new MaintenanceQueue(64);
 
-  private final ServiceContext context;
+  private final RaftHandle raft;
+  private final Membership membership;
+  private final MemberHealth health;
+  private final Timers timers;
+  private final long electionNanos;
 
-  public MoveLeader(ServiceContext context) {
+  public MoveLeader(
+      RaftHandle raft,
+      Membership membership,
+      MemberHealth health,
+      Timers timers,
+      long electionNanos) {
     super(
         "etcdserverpb.Maintenance/MoveLeader",
         MoveLeaderRequest.getDefaultInstance(),
         LearnerPolicy.REFUSED);
-    this.context = context;
+    this.raft = raft;
+    this.membership = membership;
+    this.health = health;
+    this.timers = timers;
+    this.electionNanos = electionNanos;
   }
 
   @Override
@@ -49,13 +65,13 @@ public final class MoveLeader extends UnaryOperation<MoveLeaderRequest> {
   }
 
   private void transfer(UnaryCall<MoveLeaderRequest> call) {
-    RaftView view = context.raft().view();
+    RaftView view = raft.view();
     if (!view.isLeader()) {
       throw RpcError.NOT_LEADER.exception();
     }
     long target = call.request().getTargetID();
-    Member member = context.membership().member(target);
-    boolean worse = !context.health().canServe(target) && context.health().canServe(view.self());
+    Member member = membership.member(target);
+    boolean worse = !health.canServe(target) && health.canServe(view.self());
     if (member == null || member.learner() || worse) {
       throw RpcError.BAD_LEADER_TRANSFEREE.exception();
     }
@@ -64,23 +80,23 @@ public final class MoveLeader extends UnaryOperation<MoveLeaderRequest> {
       queue.end();
     } else {
       LeaderNews.transferStarting(view.self(), target);
-      context.raft().transferLeader(target);
+      raft.transferLeader(target);
       await(call, target, LIMIT_NANOS);
     }
   }
 
   /// Looks again and again, from the timers' thread.
   private void await(UnaryCall<MoveLeaderRequest> call, long target, long nanosLeft) {
-    if (context.raft().view().leader() == target) {
+    if (raft.view().leader() == target) {
       queue.end();
-      LeaderNews.transferFinished(context.membership().self(), target);
+      LeaderNews.transferFinished(membership.self(), target);
       call.loop().execute(() -> call.reply(MoveLeaderResponse.getDefaultInstance()));
     } else if (nanosLeft <= 0) {
       queue.end();
       call.failed(RpcError.LEADER_TRANSFER_TIMEOUT.exception());
     } else {
-      long pause = context.limits().electionTimeoutNanos() / 20;
-      var _ = context.timers().after(pause, () -> await(call, target, nanosLeft - pause));
+      long pause = electionNanos / 20;
+      var _ = timers.after(pause, () -> await(call, target, nanosLeft - pause));
     }
   }
 }

@@ -3,18 +3,17 @@ package dev.etcdj.server.api.service.maintenance;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import dev.etcdj.core.consensus.read.ReadCallback;
+import dev.etcdj.core.pipeline.Access;
+import dev.etcdj.core.pipeline.CallErrors;
+import dev.etcdj.core.pipeline.StreamCall;
+import dev.etcdj.core.pipeline.StreamHandler;
 import dev.etcdj.core.refusal.RefusalReason;
 import dev.etcdj.proto.etcdserverpb.SnapshotRequest;
 import dev.etcdj.proto.etcdserverpb.SnapshotResponse;
 import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.proto.status.RpcError;
 import dev.etcdj.proto.wire.WireMessage;
-import dev.etcdj.server.api.pipeline.Access;
-import dev.etcdj.server.api.pipeline.CallErrors;
-import dev.etcdj.server.api.pipeline.ServiceContext;
-import dev.etcdj.server.api.pipeline.StreamCall;
-import dev.etcdj.server.api.pipeline.StreamHandler;
-import dev.etcdj.server.api.pipeline.WorkerThreads;
+import dev.etcdj.server.admission.WorkerThreads;
 import dev.etcdj.server.config.ByteSizes;
 import dev.etcdj.server.durable.snapshot.SnapshotSource;
 import java.io.IOException;
@@ -46,7 +45,6 @@ final class SnapshotHandler implements StreamHandler<SnapshotRequest>, ReadCallb
   private static final int CHUNKS_AHEAD = 16;
 
   private final MaintenanceOperations.Snapshot operation;
-  private final ServiceContext context;
   private final String version;
   private final StreamCall call;
   private final Access access;
@@ -67,13 +65,8 @@ final class SnapshotHandler implements StreamHandler<SnapshotRequest>, ReadCallb
   private volatile boolean ended;
 
   SnapshotHandler(
-      MaintenanceOperations.Snapshot operation,
-      ServiceContext context,
-      String version,
-      StreamCall call,
-      Access access) {
+      MaintenanceOperations.Snapshot operation, String version, StreamCall call, Access access) {
     this.operation = operation;
-    this.context = context;
     this.version = version;
     this.call = call;
     this.access = access;
@@ -115,10 +108,10 @@ final class SnapshotHandler implements StreamHandler<SnapshotRequest>, ReadCallb
 
   private void start() {
     call.open();
-    movedNanos = context.timers().nanoTime();
+    movedNanos = operation.timers.nanoTime();
     var _ =
-        context
-            .snapshots()
+        operation
+            .snapshots
             .get()
             .whenComplete(
                 (source, failure) -> {
@@ -146,23 +139,23 @@ final class SnapshotHandler implements StreamHandler<SnapshotRequest>, ReadCallb
   }
 
   private void lookLater() {
-    var _ = context.timers().after(CHECK_NANOS, () -> call.loop().execute(this::endIfStalled));
+    var _ = operation.timers.after(CHECK_NANOS, () -> call.loop().execute(this::endIfStalled));
   }
 
   private void endIfStalled() {
     if (call.hasEnded()) {
       return;
     }
-    long now = context.timers().nanoTime();
+    long now = operation.timers.nanoTime();
     movedNanos = call.isReady() ? now : movedNanos;
     long stalledNanos = now - movedNanos;
-    if (stalledNanos > CHECK_NANOS
-        && hasSlot.get()
-        && call.account().isPlentiful(HELD_BYTES)
-        && operation.paused.tryAcquire()) {
-      call.onClose(operation.paused::release);
-      call.account().add(HELD_BYTES);
-      releaseSlot();
+    if (stalledNanos > CHECK_NANOS && hasSlot.get() && operation.paused.tryAcquire()) {
+      if (call.permit().tryAcquireSpare(HELD_BYTES)) {
+        call.onClose(operation.paused::release);
+        releaseSlot();
+      } else {
+        operation.paused.release();
+      }
     }
     if (stalledNanos < STALL_NANOS) {
       lookLater();
@@ -202,7 +195,7 @@ final class SnapshotHandler implements StreamHandler<SnapshotRequest>, ReadCallb
   }
 
   private void warnIfAboveQuota(long bytes) {
-    String shortage = context.state().space().etcdQuota().shortage();
+    String shortage = operation.space.etcdQuota().shortage();
     if (shortage != null) {
       LOG.atWarn()
           .addKeyValue("total-bytes", bytes)
@@ -294,7 +287,7 @@ final class SnapshotHandler implements StreamHandler<SnapshotRequest>, ReadCallb
         return;
       }
       call.send(message);
-      movedNanos = context.timers().nanoTime();
+      movedNanos = operation.timers.nanoTime();
       if (call.isReady()) {
         room.release();
       } else {

@@ -1,7 +1,12 @@
 package dev.etcdj.server.api.service.maintenance;
 
+import dev.etcdj.core.consensus.raftnode.RaftHandle;
 import dev.etcdj.core.consensus.raftnode.RaftView;
+import dev.etcdj.core.consensus.read.LinearizableReads;
+import dev.etcdj.core.statemachine.apply.Applier;
 import dev.etcdj.core.statemachine.space.StoreSpace;
+import dev.etcdj.core.statemachine.state.ReplicatedState;
+import dev.etcdj.core.statemachine.wire.ResponseHeaders;
 import dev.etcdj.mvcc.backend.Backend;
 import dev.etcdj.proto.etcdserverpb.AlarmMember;
 import dev.etcdj.proto.etcdserverpb.AlarmType;
@@ -9,8 +14,8 @@ import dev.etcdj.proto.etcdserverpb.DowngradeInfo;
 import dev.etcdj.proto.etcdserverpb.StatusResponse;
 import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.proto.status.RpcError;
-import dev.etcdj.server.api.pipeline.ServiceContext;
 import dev.etcdj.server.cluster.health.MemberHealth;
+import dev.etcdj.server.cluster.version.Version;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
@@ -20,27 +25,49 @@ import org.jspecify.annotations.Nullable;
 public final class StatusReporter {
   private static final String CANNOT_SERVE = "etcdserver: member cannot serve: ";
 
-  private final ServiceContext context;
+  private final ReplicatedState state;
+  private final ResponseHeaders headers;
+  private final RaftHandle raft;
+  private final Applier applier;
+  private final StoreSpace space;
+  private final LinearizableReads readIndex;
+  private final MemberHealth health;
+  private final long quotaConfiguredBytes;
 
-  public StatusReporter(ServiceContext context) {
-    this.context = context;
+  public StatusReporter(
+      ReplicatedState state,
+      ResponseHeaders headers,
+      RaftHandle raft,
+      Applier applier,
+      StoreSpace space,
+      LinearizableReads readIndex,
+      MemberHealth health,
+      long quotaConfiguredBytes) {
+    this.state = state;
+    this.headers = headers;
+    this.raft = raft;
+    this.applier = applier;
+    this.space = space;
+    this.readIndex = readIndex;
+    this.health = health;
+    this.quotaConfiguredBytes = quotaConfiguredBytes;
   }
 
   /// CLUS-130..133.
   public StatusResponse status() {
-    RaftView view = context.raft().view();
-    Backend backend = context.stores().backend();
+    RaftView view = raft.view();
+    Backend backend = state.backend();
     StatusResponse.Builder status =
         StatusResponse.newBuilder()
-            .setHeader(context.headers().message(context.stores().kv().revision()))
-            .setVersion(context.limits().version())
+            .setHeader(headers.message(state.kv().revision()))
+            .setVersion(Version.ETCD)
             .setDbSize(backend.sizeBytes())
             .setDbSizeInUse(backend.sizeInUseBytes())
             .setLeader(view.leader())
             .setRaftIndex(view.committed())
-            .setRaftTerm(context.state().applier().headerTerm())
-            .setRaftAppliedIndex(context.state().applier().appliedIndex())
-            .setIsLearner(context.membership().isLearner())
+            .setRaftTerm(applier.headerTerm())
+            .setRaftAppliedIndex(applier.appliedIndex())
+            .setIsLearner(state.membership().isLearner())
             .setStorageVersion(storageVersion())
             .setDbSizeQuota(quotaBytes())
             .setDowngradeInfo(downgrade());
@@ -50,7 +77,7 @@ public final class StatusReporter {
     for (AlarmMember alarm : alarms()) {
       status.addErrors(text(alarm));
     }
-    String reason = context.health().reason();
+    String reason = health.reason();
     if (reason != null) {
       status.addErrors(CANNOT_SERVE + reason);
     }
@@ -58,21 +85,21 @@ public final class StatusReporter {
   }
 
   private DowngradeInfo downgrade() {
-    String target = context.stores().downgrade().target();
+    String target = state.downgrade().target();
     return target == null
         ? DowngradeInfo.getDefaultInstance()
         : DowngradeInfo.newBuilder().setEnabled(true).setTargetVersion(target).build();
   }
 
   private long quotaBytes() {
-    long configured = context.limits().quotaConfiguredBytes();
+    long configured = quotaConfiguredBytes;
     return configured == 0 ? StoreSpace.DEFAULT_QUOTA_BYTES : configured;
   }
 
   /// `major.minor.0` of the schema: it follows the cluster version (RAFT-164), empty until that is
   /// decided.
   public String storageVersion() {
-    String cluster = context.membership().clusterVersion();
+    String cluster = state.membership().clusterVersion();
     return cluster == null ? "" : cluster;
   }
 
@@ -87,37 +114,36 @@ public final class StatusReporter {
 
   /// Active alarms of all members.
   public List<AlarmMember> alarms() {
-    return context.stores().alarms().all();
+    return state.alarms().all();
   }
 
   /// What this member's disks or store lack, or null while there is room.
   public @Nullable String shortage() {
-    return context.state().space().shortage();
+    return space.shortage();
   }
 
   /// Whether any member has the CORRUPT alarm.
   public boolean corrupt() {
-    return context.stores().alarms().corrupt();
+    return state.alarms().corrupt();
   }
 
   public boolean hasLeader() {
-    return context.raft().view().hasLeader();
+    return raft.view().hasLeader();
   }
 
   public boolean isPlainLearner() {
-    return context.membership().isPlainLearner();
+    return state.membership().isPlainLearner();
   }
 
   /// Completes when a linearizable read would be answered, exceptionally with the error it would
   /// get (an [EtcdException]).
   public CompletableFuture<Void> linearizableRead() {
-    MemberHealth health = context.health();
     String reason = health.reason();
     if (reason != null && (health.shedsClients() || health.isBlocked())) {
       return CompletableFuture.failedFuture(
           new EtcdException(RpcError.Code.UNAVAILABLE, CANNOT_SERVE + reason));
     }
-    return context.reads().ready();
+    return readIndex.ready();
   }
 
   /// Reads one key locally; throws what a serializable Range would answer with. While a
@@ -126,7 +152,7 @@ public final class StatusReporter {
     try {
       readKey();
     } catch (EtcdException e) {
-      if (!context.health().isInstalling()) {
+      if (!health.isInstalling()) {
         throw e;
       }
     }
@@ -134,8 +160,7 @@ public final class StatusReporter {
 
   private void readKey() {
     var _ =
-        context
-            .stores()
+        state
             .kv()
             .range(
                 dev.etcdj.mvcc.txn.RangeQuery.of(

@@ -1,0 +1,207 @@
+package dev.etcdj.core.pipeline;
+
+import com.google.common.net.InetAddresses;
+import dev.etcdj.proto.check.OwnedBy;
+import dev.etcdj.proto.status.EtcdException;
+import java.net.InetSocketAddress;
+import java.util.Objects;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.jspecify.annotations.Nullable;
+
+/// What unary and streaming calls share, on every transport: a call is admitted, finishes once with
+/// a response or an error, and is closed once, which releases everything that it holds.
+///
+/// An adapter calls [#admit] when the call opens and [#close] when the transport is done with it.
+@OwnedBy("event-loop")
+public abstract sealed class CallLifecycle<P extends Permit> implements Call
+    permits UnaryLifecycle, StreamLifecycle {
+  public final Pipeline pipeline;
+  private final CallOrigin origin;
+  private @Nullable P permit;
+  private @Nullable Runnable onClose;
+  private String user = "";
+
+  /// Set once, by the loop or by the thread of a large read, whichever ends the call.
+  private final AtomicBoolean finished = new AtomicBoolean();
+
+  CallLifecycle(Pipeline pipeline, CallOrigin origin) {
+    this.pipeline = pipeline;
+    this.origin = origin;
+  }
+
+  /// Acquires the call's permit.
+  ///
+  /// @return false if the call was refused, and the error is sent
+  public final boolean admit() {
+    try {
+      permit = acquirePermit(pipeline.policy());
+      return true;
+    } catch (EtcdException refusal) {
+      fail(refusal);
+      return false;
+    }
+  }
+
+  /// Admits the call with a permit that the caller has acquired, as for a nested call.
+  public final void admit(P acquired) {
+    permit = acquired;
+  }
+
+  abstract P acquirePermit(OverloadPolicy policy);
+
+  final boolean wasAdmitted() {
+    return permit != null;
+  }
+
+  /// The permit of a call that was admitted.
+  public final P permit() {
+    return Objects.requireNonNull(permit, "the call was not admitted");
+  }
+
+  /// @return false if the call has ended, either before or with the error of a precondition
+  final boolean passesPreconditions() {
+    try {
+      if (!hasEnded()) {
+        pipeline.checkPreconditions(this);
+      }
+    } catch (EtcdException refusal) {
+      fail(refusal);
+    }
+    return !hasEnded();
+  }
+
+  public abstract Operation<?> operation();
+
+  /// Service and method, such as `etcdserverpb.KV/Put`.
+  public final String method() {
+    return operation().name();
+  }
+
+  /// Whether it is a call of `etcdjpb.Inspect`.
+  public final boolean isInspection() {
+    return operation().isInspection();
+  }
+
+  final void authenticated(String name) {
+    user = name;
+  }
+
+  /// Empty until the caller is authenticated. Another thread may see an older value.
+  public final String authenticatedUser() {
+    return user;
+  }
+
+  /// The authenticated user, or else the common name in the client's certificate. It is empty if
+  /// there is neither.
+  public final String user() {
+    return user.isEmpty() ? Objects.requireNonNullElse(caller().certificateName(), "") : user;
+  }
+
+  /// The client's IP address and port. It is `@` on a Unix socket, as in etcd's log.
+  public final String address() {
+    if (!(caller().peer() instanceof InetSocketAddress peer)) {
+      return "@";
+    }
+    return peer.isUnresolved()
+        ? peer.getHostString() + ":" + peer.getPort()
+        : InetAddresses.toUriString(peer.getAddress()) + ":" + peer.getPort();
+  }
+
+  /// The last byte was sent, or the client is gone. A second call does nothing.
+  public final void close() {
+    var _ = finish();
+    release();
+    releasePermit();
+  }
+
+  final void releasePermit() {
+    if (permit != null) {
+      permit.release();
+    }
+  }
+
+  /// Ends what the call waits for and runs [#runCloseActions]. May be called again.
+  abstract void release();
+
+  final void runCloseActions() {
+    Runnable actions = onClose;
+    onClose = null;
+    if (actions != null) {
+      actions.run();
+    }
+  }
+
+  /// Any thread.
+  ///
+  /// @return true the first time: the caller then sends the end of the call
+  final boolean finish() {
+    return !finished.get() && finished.compareAndSet(false, true);
+  }
+
+  /// Ends the call because its operation threw.
+  final void thrown(RuntimeException cause) {
+    CallErrors.thrown(this, operation().name(), cause);
+  }
+
+  @Override
+  public final void failed(EtcdException error) {
+    loop().execute(() -> fail(error));
+  }
+
+  @Override
+  public final boolean hasEnded() {
+    return finished.get();
+  }
+
+  @Override
+  public final void onClose(Runnable action) {
+    Runnable earlier = onClose;
+    onClose =
+        earlier == null
+            ? action
+            : () -> {
+              earlier.run();
+              action.run();
+            };
+  }
+
+  @Override
+  public final Caller caller() {
+    return origin.caller();
+  }
+
+  @Override
+  public final boolean claimsToInspect() {
+    return origin.claimsToInspect();
+  }
+
+  @Override
+  public final boolean requiresLeader() {
+    return origin.requiresLeader();
+  }
+
+  @Override
+  public final byte @Nullable [] clientApiVersion() {
+    return origin.clientApiVersion();
+  }
+
+  @Override
+  public final Object connection() {
+    return origin.connection();
+  }
+
+  @Override
+  public final long sendProgress() {
+    return origin.sendProgress();
+  }
+
+  @Override
+  public final void disconnect() {
+    origin.disconnect();
+  }
+
+  @Override
+  public final CallExecutor loop() {
+    return origin.loop();
+  }
+}

@@ -1,0 +1,12 @@
+package dev.etcdj.core.pipeline;
+
+/// The capacity that one open call holds. All methods run on the call's event loop. A policy that
+/// needs the capacity back may end the call at any time.
+public interface Permit {
+  /// @throws EtcdException if this member sheds calls of this kind, so that their clients try
+  ///     another member
+  void checkServing();
+
+  /// Returns the call's memory. It may be called more than once.
+  void release();
+}

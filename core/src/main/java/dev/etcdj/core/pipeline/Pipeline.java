@@ -1,0 +1,196 @@
+package dev.etcdj.core.pipeline;
+
+import com.google.protobuf.MessageLite;
+import dev.etcdj.core.consensus.propose.Proposer;
+import dev.etcdj.core.consensus.read.LinearizableReads;
+import dev.etcdj.core.pipeline.UnaryOperation.Route;
+import dev.etcdj.core.statemachine.auth.AuthInfo;
+import dev.etcdj.core.statemachine.auth.AuthState;
+import dev.etcdj.core.statemachine.space.StoreSpace;
+import dev.etcdj.proto.status.RpcError;
+import java.util.function.BooleanSupplier;
+
+/// Takes a call through its [Stage]s, on every transport. The methods stand in the order in which
+/// they run, and each one calls the next, directly or when its wait has ended.
+///
+/// The order decides which error a client sees if several apply, so it is etcd's (ADR 6):
+///
+/// ```
+/// all calls   preconditions (KV-20), storage quota, validation (KV-21)
+/// a write     authenticate, authorize, admit, propose (KV-22); apply checks the keys' permissions
+/// a read      read index, authenticate, authorize, read (KV-50, AUTH-78)
+/// ```
+///
+/// Everything runs on the call's event loop. A stage refuses a call by throwing an
+/// [EtcdException], which [UnaryLifecycle] sends to the client.
+public final class Pipeline {
+  private final Preconditions preconditions;
+  private final Access access;
+  private final Writes writes;
+  private final Reads reads;
+  private final OpenStreams streams;
+  private final OverloadPolicy policy;
+  private final RequestObserver observer;
+
+  /// The parts that a write passes.
+  public record Writes(StoreSpace space, Proposer proposer) {}
+
+  /// The parts that a read passes.
+  ///
+  /// @param installingSnapshot whether a snapshot from the leader is replacing the store
+  public record Reads(
+      LinearizableReads readIndex,
+      BooleanSupplier installingSnapshot,
+      ProgressAfterReads progress) {}
+
+  public Pipeline(
+      Preconditions preconditions,
+      Access access,
+      Writes writes,
+      Reads reads,
+      OpenStreams streams,
+      OverloadPolicy policy,
+      RequestObserver observer) {
+    this.preconditions = preconditions;
+    this.access = access;
+    this.writes = writes;
+    this.reads = reads;
+    this.streams = streams;
+    this.policy = policy;
+    this.observer = observer;
+  }
+
+  /// Runs before the request of a unary call is validated, and before a stream is opened.
+  void checkPreconditions(CallLifecycle<?> call) {
+    call.permit().checkServing();
+    preconditions.check(call.operation(), call);
+  }
+
+  <Q extends MessageLite> void validate(UnaryLifecycle<Q> call) {
+    call.enter(Stage.VALIDATE);
+    UnaryOperation<Q> operation = call.operation();
+    Q request = call.request();
+    long cost = operation.quotaCost(request);
+    if (!writes.space().allows(cost)) {
+      call.permit().checkServingWhenFull();
+      // The client gets the error only after the NOSPACE alarm is raised (KV-120).
+      writes.space().refuse(cost, () -> call.failed(RpcError.NO_SPACE.exception()));
+      return;
+    }
+    operation.validate(request);
+
+    boolean serializable = call.route() == Route.READ_SERIALIZABLE;
+    // No key can be read while a snapshot replaces the store, so such a read waits too.
+    boolean awaitsStore =
+        serializable
+            && reads.installingSnapshot().getAsBoolean()
+            && !operation.key(request).isEmpty();
+    if (!call.permit().admitRequest(call.requestSize(), awaitsStore || !serializable)) {
+      return;
+    }
+    if (call.route() == Route.COMPOSED) {
+      // Its nested calls pass the other stages.
+      execute(call);
+    } else if (call.route() == Route.READ_LINEARIZABLE || awaitsStore) {
+      awaitReadIndex(call);
+    } else {
+      authenticate(call);
+    }
+  }
+
+  /// [#resume] continues the call when the read index is applied.
+  private void awaitReadIndex(UnaryLifecycle<?> call) {
+    call.enter(Stage.READ_INDEX);
+    if (call.route() == Route.READ_LINEARIZABLE) {
+      preconditions.checkLinearizable(call.operation());
+      reads.progress().follow(call);
+    }
+    reads.readIndex().await(call);
+  }
+
+  private <Q extends MessageLite> void authenticate(UnaryLifecycle<Q> call) {
+    call.enter(Stage.AUTHENTICATE);
+    if (call.route() == Route.PROPOSE && writes.proposer().isStopped()) {
+      throw CallErrors.stopped();
+    }
+    AuthState auth = access.current();
+    AuthInfo principal = access.authenticate(call.operation(), call, call);
+    if (principal != null) {
+      authorize(call, principal, auth);
+    }
+  }
+
+  /// @param auth the users and roles from before `principal` was authenticated
+  private <Q extends MessageLite> void authorize(
+      UnaryLifecycle<Q> call, AuthInfo principal, AuthState auth) {
+    call.enter(Stage.AUTHORIZE);
+    access.authorize(principal, call.operation(), call.request());
+    call.setPrincipal(principal, auth);
+    if (call.route() == Route.PROPOSE) {
+      admitWrite(call);
+    } else {
+      execute(call);
+    }
+  }
+
+  private void admitWrite(UnaryLifecycle<?> call) {
+    call.enter(Stage.ADMIT_WRITE);
+    if (call.permit().admitWrite()) {
+      execute(call);
+    }
+  }
+
+  /// The operation responds through [UnaryLifecycle#reply], which is the last stage.
+  private <Q extends MessageLite> void execute(UnaryLifecycle<Q> call) {
+    call.enter(Stage.EXECUTE);
+    if (call.route() == Route.PROPOSE) {
+      AuthInfo principal = call.principal();
+      call.permit().chargeQuotas(principal);
+      call.operation().propose(writes.proposer(), call, principal);
+    } else {
+      call.operation().read(call);
+    }
+  }
+
+  /// Continues a call whose wait has ended.
+  <Q extends MessageLite> void resume(UnaryLifecycle<Q> call) {
+    switch (call.stage()) {
+      case READ_INDEX -> authenticate(call);
+      case AUTHENTICATE -> {
+        AuthState auth = access.current();
+        authorize(call, access.authenticateNow(call.operation(), call), auth);
+      }
+      case ADMIT_WRITE -> execute(call);
+      case RESPOND -> call.sendResponse();
+      case RECEIVE, VALIDATE, AUTHORIZE, EXECUTE ->
+          throw new IllegalStateException("a call does not wait in stage " + call.stage());
+    }
+  }
+
+  /// Opens a stream whose preconditions hold. Its handler authorizes it, because some streams check
+  /// each of their requests.
+  <Q extends MessageLite> StreamHandler<Q> open(StreamOperation<Q> operation, StreamCall call) {
+    StreamHandler<Q> handler = operation.open(call, access);
+    call.onClose(() -> streams.remove(call));
+    streams.add(call, call.requiresLeader(), !operation.takesOneRequest());
+    return handler;
+  }
+
+  /// Ends all present and future streams that would never end by themselves, so that their clients
+  /// move to another member before this one stops. Any thread.
+  public void drain() {
+    streams.drain();
+  }
+
+  public RequestObserver observer() {
+    return observer;
+  }
+
+  OverloadPolicy policy() {
+    return policy;
+  }
+
+  Access access() {
+    return access;
+  }
+}

@@ -1,0 +1,66 @@
+package dev.etcdj.core.pipeline;
+
+import dev.etcdj.core.consensus.propose.Proposer;
+import dev.etcdj.core.consensus.raftnode.RaftHandle;
+import dev.etcdj.core.membership.Membership;
+import dev.etcdj.proto.status.EtcdException;
+import dev.etcdj.proto.status.RpcError;
+import java.nio.ByteBuffer;
+import java.nio.charset.CharacterCodingException;
+import java.nio.charset.StandardCharsets;
+
+/// What every call must pass before its request is looked at (KV-20). Any thread.
+public final class Preconditions {
+  private final Membership membership;
+  private final RaftHandle raft;
+  private final Proposer proposer;
+
+  public Preconditions(Membership membership, RaftHandle raft, Proposer proposer) {
+    this.membership = membership;
+    this.raft = raft;
+    this.proposer = proposer;
+  }
+
+  /// @throws EtcdException if the call is refused
+  void check(Operation<?> operation, Call call) {
+    if (operation.learners() == LearnerPolicy.REFUSED && membership.isPlainLearner()) {
+      throw RpcError.NOT_SUPPORTED_FOR_LEARNER.exception();
+    }
+    byte[] version = call.clientApiVersion();
+    if (version != null && !isUtf8(version)) {
+      throw RpcError.INVALID_CLIENT_API_VERSION.exception();
+    }
+    if (call.requiresLeader() && !hasLeaderFor(operation)) {
+      throw CallErrors.noLeader();
+    }
+  }
+
+  /// @throws EtcdException if this member is a learner that serves only serializable reads
+  void checkLinearizable(Operation<?> operation) {
+    if (operation.learners() == LearnerPolicy.SERIALIZABLE_ONLY && membership.isPlainLearner()) {
+      throw RpcError.NOT_SUPPORTED_FOR_LEARNER.exception();
+    }
+  }
+
+  /// A follower forgets its leader as soon as the leader's process exits, which is also when the
+  /// leader's clients reconnect. etcd's Go client gives up a watch that is refused with NoLeader,
+  /// so streams are accepted for the election timeout in which etcd would still know the leader.
+  private boolean hasLeaderFor(Operation<?> operation) {
+    return raft.view().hasLeader()
+        || (operation instanceof StreamOperation<?> && proposer.knewLeaderRecently());
+  }
+
+  private static boolean isUtf8(byte[] bytes) {
+    for (byte b : bytes) {
+      if (b < 0) {
+        try {
+          var _ = StandardCharsets.UTF_8.newDecoder().decode(ByteBuffer.wrap(bytes));
+          return true;
+        } catch (CharacterCodingException e) {
+          return false;
+        }
+      }
+    }
+    return true;
+  }
+}

@@ -1,0 +1,230 @@
+package dev.etcdj.core.pipeline;
+
+import com.google.protobuf.MessageLite;
+import dev.etcdj.core.pipeline.UnaryOperation.Route;
+import dev.etcdj.core.statemachine.apply.EntryTimes;
+import dev.etcdj.core.statemachine.state.ApplyResult;
+import dev.etcdj.proto.status.EtcdException;
+import dev.etcdj.proto.status.RpcError;
+import dev.etcdj.proto.wire.WireMessage;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/// What a [RequestObserver] learns about one request: a unary call, a `RangeStream`, a keep-alive
+/// or the creation of a watcher.
+///
+/// The call's loop owns it. The thread that the call waits for may record when the wait ended,
+/// before it hands the call back. If the client leaves meanwhile, the observer may miss that time.
+public final class RequestRecord {
+  /// The error of a request whose client left before the response.
+  public static final EtcdException CLIENT_GONE =
+      new EtcdException(RpcError.Code.CANCELED, "context canceled");
+
+  private final CallLifecycle<?> call;
+  private final RequestObserver observer;
+  private @Nullable MessageLite request;
+  private Route route = Route.READ_SERIALIZABLE;
+  private @Nullable ApplyResult result;
+  private @Nullable EtcdException error;
+  private int requestBytes;
+  private long responseBytes;
+  private long responseCount;
+  private boolean proposed;
+  private boolean reported;
+
+  // Readings of the observer's clock; 0 for what has not happened.
+  private long receivedNanos;
+  private long readIndexNanos;
+  private long admittedNanos;
+  private EntryTimes entry = EntryTimes.UNKNOWN;
+  private long executedNanos;
+  private long endedNanos;
+
+  RequestRecord(CallLifecycle<?> call) {
+    this.call = call;
+    this.observer = call.pipeline.observer();
+  }
+
+  // ---- for the call -----------------------------------------------------------------------------
+
+  void received(MessageLite message, int bytes, Route way) {
+    request = message;
+    requestBytes = bytes;
+    route = way;
+    receivedNanos = observer.nanos();
+  }
+
+  /// The member has applied everything that the read must see.
+  void readIndexReached() {
+    if (route == Route.READ_LINEARIZABLE && readIndexNanos == 0) {
+      readIndexNanos = observer.nanos();
+    }
+  }
+
+  /// A read has waited for its turn or for memory, and goes on.
+  public void admitted() {
+    if (route != Route.PROPOSE) {
+      admittedNanos = observer.nanos();
+    }
+  }
+
+  void proposed(long nanos) {
+    proposed = true;
+    if (route == Route.PROPOSE) {
+      admittedNanos = nanos;
+    }
+  }
+
+  /// The request's entry was applied. The apply loop calls it before it hands over the result.
+  public void entryApplied(ApplyResult outcome, EntryTimes times, long nanos) {
+    result = outcome;
+    entry = times;
+    executedNanos = nanos;
+  }
+
+  /// Records what the proposal came to. A write over the quota is refused although it was executed
+  /// (KV-122), and the record keeps the execution.
+  void decided(ApplyResult outcome) {
+    if (result == null) {
+      result = outcome;
+    }
+  }
+
+  /// The response is built, and a thread other than the loop begins to write it.
+  void executed() {
+    executedNanos = observer.nanos();
+  }
+
+  /// Counts the response, or one part of it.
+  void responded(WireMessage response) {
+    responseBytes += response.serializedSize();
+    responseCount += response.keyCount();
+  }
+
+  /// Tells the observer, unless that was done. A lock or an election is not reported, because the
+  /// calls that it makes are.
+  ///
+  /// @param why null if the request succeeded
+  void end(@Nullable EtcdException why) {
+    if (!reported && route != Route.COMPOSED) {
+      error = why;
+      endedNanos = observer.nanos();
+      reported = true;
+      observer.ended(this);
+    }
+    request = null;
+    result = null;
+  }
+
+  /// The transport is done with the call, and no outcome is awaited.
+  void closed() {
+    if (result instanceof ApplyResult.Refused refused) {
+      end(refused.error());
+    } else {
+      end(responseBytes > 0 ? null : CLIENT_GONE);
+    }
+  }
+
+  // ---- for the observer -------------------------------------------------------------------------
+
+  /// The call that carried the request.
+  public CallLifecycle<?> call() {
+    return call;
+  }
+
+  /// Null if the call ended before its request was served.
+  public @Nullable MessageLite request() {
+    return request;
+  }
+
+  /// Whether the request is of a kind that goes through the log.
+  public boolean isWrite() {
+    return route == Route.PROPOSE;
+  }
+
+  /// Whether the request was handed to raft.
+  public boolean wasProposed() {
+    return proposed;
+  }
+
+  /// What its proposal came to; null if that is not known.
+  public @Nullable ApplyResult result() {
+    return result;
+  }
+
+  /// Null if it succeeded.
+  public @Nullable EtcdException error() {
+    return error;
+  }
+
+  /// Whether its error guarantees that it changed nothing and may be sent again.
+  public boolean wasRefusedForNow() {
+    return error != null && CallErrors.meansNothingHappened(error);
+  }
+
+  public int requestBytes() {
+    return requestBytes;
+  }
+
+  public long responseBytes() {
+    return responseBytes;
+  }
+
+  /// See [WireMessage#keyCount].
+  public long responseCount() {
+    return responseCount;
+  }
+
+  public long endedNanos() {
+    return endedNanos;
+  }
+
+  /// The time from the arrival of the whole request until its end.
+  public long durationNanos() {
+    return receivedNanos == 0 ? 0 : endedNanos - receivedNanos;
+  }
+
+  /// The nanoseconds of each stage that the request reached, in their order. They add up to
+  /// [#durationNanos]. docs/operating/load.md explains the names.
+  public Map<String, Long> stages() {
+    Map<String, Long> ends = new LinkedHashMap<>();
+    if (route != Route.PROPOSE) {
+      if (route == Route.READ_LINEARIZABLE) {
+        ends.put("read-index", readIndexNanos);
+      }
+      if (admittedNanos != 0) {
+        ends.put("admission", admittedNanos);
+      }
+      ends.put("read", executedNanos);
+    } else if (entry.appended() == 0) {
+      ends.put("admission", admittedNanos);
+      ends.put("raft", executedNanos);
+    } else {
+      ends.put("admission", admittedNanos);
+      ends.put("queue", entry.appended());
+      ends.put("fsync", entry.durable());
+      ends.put("quorum", entry.committed());
+      ends.put("apply", executedNanos);
+    }
+    ends.put("respond", endedNanos);
+    return durations(ends);
+  }
+
+  /// The first stage without an end lasted until the request ended.
+  private Map<String, Long> durations(Map<String, Long> ends) {
+    Map<String, Long> stages = new LinkedHashMap<>();
+    long counted = 0;
+    for (Map.Entry<String, Long> end : ends.entrySet()) {
+      long at = end.getValue() == 0 ? endedNanos : end.getValue();
+      // A turn of the raft loop may have begun before a request that it took along.
+      long elapsed = Math.max(counted, Math.min(at - receivedNanos, durationNanos()));
+      stages.put(end.getKey(), elapsed - counted);
+      counted = elapsed;
+      if (end.getValue() == 0) {
+        break;
+      }
+    }
+    return stages;
+  }
+}

@@ -1,0 +1,274 @@
+package dev.etcdj.core.pipeline;
+
+import com.google.protobuf.MessageLite;
+import dev.etcdj.proto.check.OwnedBy;
+import dev.etcdj.proto.status.EtcdException;
+import dev.etcdj.proto.wire.WireMessage;
+import org.jspecify.annotations.Nullable;
+
+/// A streaming call from its admission to its last byte, on every transport. It stands between the
+/// adapter and the [StreamHandler]: the handler hears nothing after the end, and what it throws
+/// ends this call only.
+@OwnedBy("event-loop")
+public final class StreamLifecycle<Q extends MessageLite> extends CallLifecycle<StreamPermit>
+    implements StreamCall {
+  private enum State {
+    /// No response headers were sent yet.
+    NEW,
+    OPEN,
+    ENDED,
+    /// The status waits behind messages that the client has not read.
+    ENDED_UNREAD
+  }
+
+  private final StreamOperation<Q> operation;
+  private final StreamTransport transport;
+  private final Messages messages;
+  private final StreamRecords records;
+
+  private State state = State.NEW;
+  private StreamHandler<Q> handler = new NoHandler<>();
+
+  /// Stands in before the stream is served and after it has ended.
+  private record NoHandler<Q extends MessageLite>() implements StreamHandler<Q> {
+    @Override
+    public void onRequest(Q request) {}
+
+    @Override
+    public void onHalfClose() {}
+  }
+
+  public StreamLifecycle(
+      Pipeline pipeline,
+      StreamOperation<Q> operation,
+      CallOrigin origin,
+      StreamTransport transport) {
+    super(pipeline, origin);
+    this.operation = operation;
+    this.transport = transport;
+    this.records = new StreamRecords(this, operation.takesOneRequest());
+    this.messages = new Messages(this);
+  }
+
+  @Override
+  StreamPermit acquirePermit(OverloadPolicy policy) {
+    return policy.acquire(this);
+  }
+
+  @Override
+  public StreamOperation<Q> operation() {
+    return operation;
+  }
+
+  // ---- from the adapter -------------------------------------------------------------------------
+
+  /// Begins to serve an admitted call. No request may be delivered before this returns.
+  public void onOpen() {
+    if (passesPreconditions()) {
+      start();
+    }
+  }
+
+  /// Serves a stream whose preconditions hold.
+  public void start() {
+    try {
+      handler = pipeline.open(operation, this);
+    } catch (RuntimeException e) {
+      thrown(e);
+    }
+    if (hasEnded()) {
+      release();
+    }
+  }
+
+  /// A request that the handler has asked for has arrived.
+  public void onRequest(Q request) {
+    try {
+      if (!hasEnded()) {
+        records.received(request);
+        handler.onRequest(request);
+      }
+    } catch (RuntimeException e) {
+      thrown(e);
+    }
+  }
+
+  /// The client sends no more requests.
+  public void onHalfClose() {
+    try {
+      handler.onHalfClose();
+    } catch (RuntimeException e) {
+      thrown(e);
+    }
+  }
+
+  /// The transport has room for a message again.
+  public void onReady() {
+    if (wasAdmitted()) {
+      permit().flowControl().onDrained();
+      onCapacity();
+    }
+  }
+
+  /// A reservation that [FlowControl#reserve] has refused may be tried again.
+  public void onCapacity() {
+    try {
+      handler.onReady();
+    } catch (RuntimeException e) {
+      thrown(e);
+    }
+  }
+
+  @Override
+  void release() {
+    records.end(RequestRecord.CLIENT_GONE);
+    StreamHandler<Q> ending = handler;
+    handler = new NoHandler<>();
+    messages.putBack = null;
+    runCloseActions();
+    ending.onEnd();
+  }
+
+  @Override
+  public void move(EtcdException why) {
+    loop()
+        .execute(
+            () -> {
+              handler.beforeMove();
+              fail(why);
+            });
+  }
+
+  /// Whether the stream has ended, and its status waits behind messages that the client has not
+  /// read.
+  public boolean hasEndedUnread() {
+    return state == State.ENDED_UNREAD;
+  }
+
+  /// The size of all messages so far. Any thread.
+  public long sentBytes() {
+    return records.sentBytes();
+  }
+
+  // ---- for the handler --------------------------------------------------------------------------
+
+  @Override
+  public void request(int count) {
+    transport.request(count);
+  }
+
+  @Override
+  public void open() {
+    if (state == State.NEW && !hasEnded()) {
+      state = State.OPEN;
+      records.opened();
+      transport.sendHeaders();
+    }
+  }
+
+  @Override
+  public boolean isReady() {
+    return !hasEnded() && transport.isReady();
+  }
+
+  @Override
+  public long readPauses() {
+    return transport.readPauses();
+  }
+
+  @Override
+  public void limitQueuedBytes(int bytes) {
+    transport.limitQueuedBytes(bytes);
+  }
+
+  @Override
+  public void send(WireMessage message) {
+    if (!hasEnded()) {
+      open();
+      permit().flowControl().beforeWrite(message.serializedSize());
+      records.sent(message);
+      transport.send(message);
+      written();
+    }
+  }
+
+  @Override
+  public boolean sendNext(MessageSource source) {
+    messages.source = source;
+    WireMessage first = hasEnded() ? null : messages.poll();
+    if (first == null) {
+      return false;
+    }
+    open();
+    messages.mayBatch = permit().flowControl().mayBatch();
+    boolean more = transport.sendBatch(first, messages);
+    written();
+    return more;
+  }
+
+  /// The write may have closed the call, after which nothing would give its memory back.
+  private void written() {
+    if (!hasEnded()) {
+      permit().flowControl().afterWrite();
+    }
+  }
+
+  @Override
+  public void complete() {
+    end(null);
+  }
+
+  @Override
+  public void fail(EtcdException why) {
+    end(why);
+  }
+
+  private void end(@Nullable EtcdException error) {
+    if (finish()) {
+      state = transport.isReady() ? State.ENDED : State.ENDED_UNREAD;
+      records.end(error);
+      release();
+      transport.sendStatus(error == null ? null : pipeline.policy().onError(error));
+    }
+  }
+
+  /// The messages of a handler, for a transport that sends several in one write.
+  public static final class Messages implements MessageSource {
+    private @Nullable MessageSource source;
+    private @Nullable WireMessage putBack;
+
+    /// Whether the pool had room for a batch when this one began.
+    private boolean mayBatch;
+
+    private final StreamLifecycle<?> call;
+
+    private Messages(StreamLifecycle<?> call) {
+      this.call = call;
+    }
+
+    @Override
+    public @Nullable WireMessage poll() {
+      WireMessage kept = putBack;
+      putBack = null;
+      if (kept != null || source == null) {
+        return kept;
+      }
+      WireMessage next = source.poll();
+      if (next != null) {
+        call.permit().flowControl().beforeWrite(next.serializedSize());
+        call.records.sent(next);
+      }
+      return next;
+    }
+
+    @Override
+    public boolean mayFollow() {
+      return mayBatch && source != null && source.mayFollow();
+    }
+
+    /// Keeps a message that did not fit; the next write begins with it.
+    public void putBack(WireMessage message) {
+      putBack = message;
+    }
+  }
+}

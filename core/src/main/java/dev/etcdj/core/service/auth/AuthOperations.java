@@ -1,0 +1,257 @@
+package dev.etcdj.core.service.auth;
+
+import com.google.protobuf.MessageLite;
+import dev.etcdj.core.pipeline.LearnerPolicy;
+import dev.etcdj.core.pipeline.Operation;
+import dev.etcdj.core.pipeline.ProposedOperation;
+import dev.etcdj.core.pipeline.UnaryCall;
+import dev.etcdj.core.statemachine.auth.Permission;
+import dev.etcdj.core.statemachine.state.ApplyResult;
+import dev.etcdj.core.statemachine.wire.ResponseHeaders;
+import dev.etcdj.proto.etcdserverpb.AuthDisableRequest;
+import dev.etcdj.proto.etcdserverpb.AuthDisableResponse;
+import dev.etcdj.proto.etcdserverpb.AuthEnableRequest;
+import dev.etcdj.proto.etcdserverpb.AuthEnableResponse;
+import dev.etcdj.proto.etcdserverpb.AuthRoleAddRequest;
+import dev.etcdj.proto.etcdserverpb.AuthRoleAddResponse;
+import dev.etcdj.proto.etcdserverpb.AuthRoleDeleteRequest;
+import dev.etcdj.proto.etcdserverpb.AuthRoleDeleteResponse;
+import dev.etcdj.proto.etcdserverpb.AuthRoleGetRequest;
+import dev.etcdj.proto.etcdserverpb.AuthRoleGetResponse;
+import dev.etcdj.proto.etcdserverpb.AuthRoleGrantPermissionRequest;
+import dev.etcdj.proto.etcdserverpb.AuthRoleGrantPermissionResponse;
+import dev.etcdj.proto.etcdserverpb.AuthRoleListRequest;
+import dev.etcdj.proto.etcdserverpb.AuthRoleListResponse;
+import dev.etcdj.proto.etcdserverpb.AuthRoleRevokePermissionRequest;
+import dev.etcdj.proto.etcdserverpb.AuthRoleRevokePermissionResponse;
+import dev.etcdj.proto.etcdserverpb.AuthStatusRequest;
+import dev.etcdj.proto.etcdserverpb.AuthStatusResponse;
+import dev.etcdj.proto.etcdserverpb.AuthUserDeleteRequest;
+import dev.etcdj.proto.etcdserverpb.AuthUserDeleteResponse;
+import dev.etcdj.proto.etcdserverpb.AuthUserGetRequest;
+import dev.etcdj.proto.etcdserverpb.AuthUserGetResponse;
+import dev.etcdj.proto.etcdserverpb.AuthUserGrantRoleRequest;
+import dev.etcdj.proto.etcdserverpb.AuthUserGrantRoleResponse;
+import dev.etcdj.proto.etcdserverpb.AuthUserListRequest;
+import dev.etcdj.proto.etcdserverpb.AuthUserListResponse;
+import dev.etcdj.proto.etcdserverpb.AuthUserRevokeRoleRequest;
+import dev.etcdj.proto.etcdserverpb.AuthUserRevokeRoleResponse;
+import dev.etcdj.proto.etcdserverpb.InternalRaftRequest;
+import dev.etcdj.proto.etcdserverpb.ResponseHeader;
+import java.util.List;
+import java.util.function.Function;
+import java.util.function.ToLongFunction;
+
+/// `etcdserverpb.Auth`, but for what has to do with passwords ([PasswordOperations]). All of it
+/// goes through the log, questions too, and apply asks for the permission.
+public final class AuthOperations {
+  private AuthOperations() {}
+
+  /// One RPC on users and roles: the request as it is, an answer of a header and what apply said.
+  private static final class Rpc<Q extends MessageLite, R extends ApplyResult>
+      extends ProposedOperation<Q, R> {
+    private final ResponseHeaders headers;
+    private final Function<Q, Permission> permission;
+    private final ToLongFunction<R> revision;
+    private final Answer<R> answer;
+
+    Rpc(
+        ResponseHeaders headers,
+        String method,
+        Q example,
+        int field,
+        Function<Q, Permission> permission,
+        Class<R> resultType,
+        ToLongFunction<R> revision,
+        Answer<R> answer) {
+      super("etcdserverpb.Auth/" + method, example, LearnerPolicy.REFUSED, field, resultType);
+      this.headers = headers;
+      this.permission = permission;
+      this.revision = revision;
+      this.answer = answer;
+    }
+
+    @Override
+    public Permission permission(Q request) {
+      return permission.apply(request);
+    }
+
+    @Override
+    public Permission permissionToBegin(Q request) {
+      return Permission.NOTHING;
+    }
+
+    @Override
+    protected void answer(UnaryCall<Q> call, R result) {
+      call.reply(answer.with(headers.message(revision.applyAsLong(result)), result));
+    }
+  }
+
+  private interface Answer<R> {
+    MessageLite with(ResponseHeader header, R result);
+  }
+
+  /// A change that only root may make, answered with a header alone.
+  private static <Q extends MessageLite> Rpc<Q, ApplyResult.AuthDone> change(
+      ResponseHeaders headers,
+      String method,
+      Q example,
+      int field,
+      Function<ResponseHeader, MessageLite> answer) {
+    return new Rpc<>(
+        headers,
+        method,
+        example,
+        field,
+        _ -> Permission.ROOT,
+        ApplyResult.AuthDone.class,
+        ApplyResult.AuthDone::revision,
+        (header, _) -> answer.apply(header));
+  }
+
+  private static <Q extends MessageLite> Rpc<Q, ApplyResult.Names> names(
+      ResponseHeaders headers,
+      String method,
+      Q example,
+      int field,
+      Function<Q, Permission> permission,
+      Answer<ApplyResult.Names> answer) {
+    return new Rpc<>(
+        headers,
+        method,
+        example,
+        field,
+        permission,
+        ApplyResult.Names.class,
+        ApplyResult.Names::revision,
+        answer);
+  }
+
+  public static List<Operation<?>> all(ResponseHeaders headers) {
+    return List.of(
+        change(
+            headers,
+            "AuthEnable",
+            AuthEnableRequest.getDefaultInstance(),
+            InternalRaftRequest.AUTH_ENABLE_FIELD_NUMBER,
+            header -> AuthEnableResponse.newBuilder().setHeader(header).build()),
+        change(
+            headers,
+            "AuthDisable",
+            AuthDisableRequest.getDefaultInstance(),
+            InternalRaftRequest.AUTH_DISABLE_FIELD_NUMBER,
+            header -> AuthDisableResponse.newBuilder().setHeader(header).build()),
+        status(headers),
+        userGet(headers),
+        names(
+            headers,
+            "UserList",
+            AuthUserListRequest.getDefaultInstance(),
+            InternalRaftRequest.AUTH_USER_LIST_FIELD_NUMBER,
+            _ -> Permission.ROOT,
+            (header, result) ->
+                AuthUserListResponse.newBuilder()
+                    .setHeader(header)
+                    .addAllUsers(result.names())
+                    .build()),
+        change(
+            headers,
+            "UserDelete",
+            AuthUserDeleteRequest.getDefaultInstance(),
+            InternalRaftRequest.AUTH_USER_DELETE_FIELD_NUMBER,
+            header -> AuthUserDeleteResponse.newBuilder().setHeader(header).build()),
+        change(
+            headers,
+            "UserGrantRole",
+            AuthUserGrantRoleRequest.getDefaultInstance(),
+            InternalRaftRequest.AUTH_USER_GRANT_ROLE_FIELD_NUMBER,
+            header -> AuthUserGrantRoleResponse.newBuilder().setHeader(header).build()),
+        change(
+            headers,
+            "UserRevokeRole",
+            AuthUserRevokeRoleRequest.getDefaultInstance(),
+            InternalRaftRequest.AUTH_USER_REVOKE_ROLE_FIELD_NUMBER,
+            header -> AuthUserRevokeRoleResponse.newBuilder().setHeader(header).build()),
+        change(
+            headers,
+            "RoleAdd",
+            AuthRoleAddRequest.getDefaultInstance(),
+            InternalRaftRequest.AUTH_ROLE_ADD_FIELD_NUMBER,
+            header -> AuthRoleAddResponse.newBuilder().setHeader(header).build()),
+        roleGet(headers),
+        names(
+            headers,
+            "RoleList",
+            AuthRoleListRequest.getDefaultInstance(),
+            InternalRaftRequest.AUTH_ROLE_LIST_FIELD_NUMBER,
+            _ -> Permission.ROOT,
+            (header, result) ->
+                AuthRoleListResponse.newBuilder()
+                    .setHeader(header)
+                    .addAllRoles(result.names())
+                    .build()),
+        change(
+            headers,
+            "RoleDelete",
+            AuthRoleDeleteRequest.getDefaultInstance(),
+            InternalRaftRequest.AUTH_ROLE_DELETE_FIELD_NUMBER,
+            header -> AuthRoleDeleteResponse.newBuilder().setHeader(header).build()),
+        change(
+            headers,
+            "RoleGrantPermission",
+            AuthRoleGrantPermissionRequest.getDefaultInstance(),
+            InternalRaftRequest.AUTH_ROLE_GRANT_PERMISSION_FIELD_NUMBER,
+            header -> AuthRoleGrantPermissionResponse.newBuilder().setHeader(header).build()),
+        change(
+            headers,
+            "RoleRevokePermission",
+            AuthRoleRevokePermissionRequest.getDefaultInstance(),
+            InternalRaftRequest.AUTH_ROLE_REVOKE_PERMISSION_FIELD_NUMBER,
+            header -> AuthRoleRevokePermissionResponse.newBuilder().setHeader(header).build()));
+  }
+
+  /// AUTH-8.
+  private static Operation<?> status(ResponseHeaders headers) {
+    return new Rpc<>(
+        headers,
+        "AuthStatus",
+        AuthStatusRequest.getDefaultInstance(),
+        InternalRaftRequest.AUTH_STATUS_FIELD_NUMBER,
+        _ -> Permission.NOTHING,
+        ApplyResult.AuthStatus.class,
+        ApplyResult.AuthStatus::revision,
+        (header, result) ->
+            AuthStatusResponse.newBuilder()
+                .setHeader(header)
+                .setEnabled(result.enabled())
+                .setAuthRevision(result.authRevision())
+                .build());
+  }
+
+  private static Operation<?> userGet(ResponseHeaders headers) {
+    return names(
+        headers,
+        "UserGet",
+        AuthUserGetRequest.getDefaultInstance(),
+        InternalRaftRequest.AUTH_USER_GET_FIELD_NUMBER,
+        request -> new Permission.RootOrUser(request.getName()),
+        (header, result) ->
+            AuthUserGetResponse.newBuilder().setHeader(header).addAllRoles(result.names()).build());
+  }
+
+  private static Operation<?> roleGet(ResponseHeaders headers) {
+    return new Rpc<>(
+        headers,
+        "RoleGet",
+        AuthRoleGetRequest.getDefaultInstance(),
+        InternalRaftRequest.AUTH_ROLE_GET_FIELD_NUMBER,
+        request -> new Permission.RootOrHolder(request.getRole()),
+        ApplyResult.RolePermissions.class,
+        ApplyResult.RolePermissions::revision,
+        (header, result) ->
+            AuthRoleGetResponse.newBuilder()
+                .setHeader(header)
+                .addAllPerm(result.permissions())
+                .build());
+  }
+}

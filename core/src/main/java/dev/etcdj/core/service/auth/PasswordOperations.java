@@ -1,0 +1,280 @@
+package dev.etcdj.core.service.auth;
+
+import com.google.protobuf.MessageLite;
+import dev.etcdj.core.consensus.propose.Proposer;
+import dev.etcdj.core.login.Credentials;
+import dev.etcdj.core.login.Passwords;
+import dev.etcdj.core.pipeline.CallErrors;
+import dev.etcdj.core.pipeline.LearnerPolicy;
+import dev.etcdj.core.pipeline.ProposedOperation;
+import dev.etcdj.core.pipeline.UnaryCall;
+import dev.etcdj.core.pipeline.UnaryOperation;
+import dev.etcdj.core.refusal.RefusalReason;
+import dev.etcdj.core.statemachine.auth.AuthInfo;
+import dev.etcdj.core.statemachine.auth.AuthState;
+import dev.etcdj.core.statemachine.auth.Permission;
+import dev.etcdj.core.statemachine.state.ApplyResult;
+import dev.etcdj.core.statemachine.state.ReplicatedState;
+import dev.etcdj.core.statemachine.wire.AuthCommands;
+import dev.etcdj.core.statemachine.wire.ResponseHeaders;
+import dev.etcdj.proto.authpb.User;
+import dev.etcdj.proto.etcdserverpb.AuthUserAddRequest;
+import dev.etcdj.proto.etcdserverpb.AuthUserAddResponse;
+import dev.etcdj.proto.etcdserverpb.AuthUserChangePasswordRequest;
+import dev.etcdj.proto.etcdserverpb.AuthUserChangePasswordResponse;
+import dev.etcdj.proto.etcdserverpb.AuthenticateRequest;
+import dev.etcdj.proto.etcdserverpb.AuthenticateResponse;
+import dev.etcdj.proto.etcdserverpb.InternalAuthenticateRequest;
+import dev.etcdj.proto.etcdserverpb.InternalRaftRequest;
+import dev.etcdj.proto.status.RpcError;
+import java.util.function.Consumer;
+
+/// What of `etcdserverpb.Auth` hashes or checks a password: off the call's loop, and before
+/// anything is proposed, so that no password comes into the log (AUTH-10).
+public final class PasswordOperations {
+  private PasswordOperations() {}
+
+  /// Proposes a request with a hash in the place of the password. Only root gets so far: hashing
+  /// is work that nobody else may ask for. Apply asks again.
+  private abstract static class Hashed<Q extends MessageLite>
+      extends ProposedOperation<Q, ApplyResult.AuthDone> {
+    final ResponseHeaders headers;
+    private final Passwords passwords;
+
+    Hashed(ResponseHeaders headers, Passwords passwords, String method, Q example, int field) {
+      super(
+          "etcdserverpb.Auth/" + method,
+          example,
+          LearnerPolicy.REFUSED,
+          field,
+          ApplyResult.AuthDone.class);
+      this.headers = headers;
+      this.passwords = passwords;
+    }
+
+    /// Empty when there is nothing to hash.
+    abstract String password(Q request);
+
+    abstract boolean isHashed(Q request);
+
+    abstract MessageLite withHash(Q request, String hash);
+
+    @Override
+    public final Permission permission(Q request) {
+      return Permission.ROOT;
+    }
+
+    /// AUTH-11.
+    @Override
+    public final void validate(Q request) {
+      if (isHashed(request)) {
+        Passwords.requireHashable(password(request));
+      }
+    }
+
+    @Override
+    protected final void propose(Proposer proposer, UnaryCall<Q> call, AuthInfo who) {
+      Q request = call.request();
+      if (isHashed(request)) {
+        passwords.hash(
+            password(request),
+            hash -> call.loop().execute(() -> propose(proposer, call, who, hash)));
+      } else {
+        propose(proposer, call, who, "");
+      }
+    }
+
+    private void propose(Proposer proposer, UnaryCall<Q> call, AuthInfo who, String hash) {
+      if (!call.hasEnded()) {
+        propose(proposer, call, who, withHash(call.request(), hash).toByteArray());
+      }
+    }
+  }
+
+  public static final class UserAdd extends Hashed<AuthUserAddRequest> {
+    public UserAdd(ResponseHeaders headers, Passwords passwords) {
+      super(
+          headers,
+          passwords,
+          "UserAdd",
+          AuthUserAddRequest.getDefaultInstance(),
+          InternalRaftRequest.AUTH_USER_ADD_FIELD_NUMBER);
+    }
+
+    /// An empty password is one too (AUTH-12).
+    @Override
+    boolean isHashed(AuthUserAddRequest request) {
+      return !request.getOptions().getNoPassword();
+    }
+
+    @Override
+    String password(AuthUserAddRequest request) {
+      return request.getPassword();
+    }
+
+    @Override
+    MessageLite withHash(AuthUserAddRequest request, String hash) {
+      return AuthCommands.withHash(request, hash);
+    }
+
+    @Override
+    protected void answer(UnaryCall<AuthUserAddRequest> call, ApplyResult.AuthDone result) {
+      call.reply(
+          AuthUserAddResponse.newBuilder().setHeader(headers.message(result.revision())).build());
+    }
+  }
+
+  public static final class UserChangePassword extends Hashed<AuthUserChangePasswordRequest> {
+    public UserChangePassword(ResponseHeaders headers, Passwords passwords) {
+      super(
+          headers,
+          passwords,
+          "UserChangePassword",
+          AuthUserChangePasswordRequest.getDefaultInstance(),
+          InternalRaftRequest.AUTH_USER_CHANGE_PASSWORD_FIELD_NUMBER);
+    }
+
+    /// An empty one leaves no hash, and nobody can log in any more (AUTH-15).
+    @Override
+    boolean isHashed(AuthUserChangePasswordRequest request) {
+      return !request.getPassword().isEmpty();
+    }
+
+    @Override
+    String password(AuthUserChangePasswordRequest request) {
+      return request.getPassword();
+    }
+
+    @Override
+    MessageLite withHash(AuthUserChangePasswordRequest request, String hash) {
+      return AuthCommands.withHash(request, hash);
+    }
+
+    @Override
+    protected void answer(
+        UnaryCall<AuthUserChangePasswordRequest> call, ApplyResult.AuthDone result) {
+      call.reply(
+          AuthUserChangePasswordResponse.newBuilder()
+              .setHeader(headers.message(result.revision()))
+              .build());
+    }
+  }
+
+  /// Checks the password here, and has the log say it to everybody (AUTH-50).
+  public static final class Authenticate extends UnaryOperation<AuthenticateRequest> {
+    private final ReplicatedState state;
+    private final ResponseHeaders headers;
+    private final Proposer proposer;
+    private final Credentials credentials;
+
+    public Authenticate(
+        ReplicatedState state,
+        ResponseHeaders headers,
+        Proposer proposer,
+        Credentials credentials) {
+      super(
+          "etcdserverpb.Auth/Authenticate",
+          AuthenticateRequest.getDefaultInstance(),
+          LearnerPolicy.REFUSED);
+      this.state = state;
+      this.headers = headers;
+      this.proposer = proposer;
+      this.credentials = credentials;
+    }
+
+    @Override
+    public Permission permission(AuthenticateRequest request) {
+      return Permission.NOTHING;
+    }
+
+    @Override
+    public boolean identifiesCaller() {
+      return false;
+    }
+
+    @Override
+    public Route route(AuthenticateRequest request) {
+      return Route.READ_LINEARIZABLE;
+    }
+
+    @Override
+    protected void read(UnaryCall<AuthenticateRequest> call) {
+      AuthenticateRequest request = call.request();
+      AuthState users = state.auth().current();
+      if (!users.enabled()) {
+        throw RpcError.AUTH_NOT_ENABLED.exception();
+      }
+      User user = users.users().get(request.getName());
+      if (user == null) {
+        throw RpcError.AUTH_FAILED.exception();
+      }
+      if (user.getOptions().getNoPassword()) {
+        throw RpcError.NO_PASSWORD_USER.exception();
+      }
+      credentials
+          .passwords()
+          .check(
+              request.getName(),
+              user.getPassword(),
+              request.getPassword(),
+              onLoop(call, outcome -> checked(call, users.revision(), outcome)));
+    }
+
+    private void checked(
+        UnaryCall<AuthenticateRequest> call, long authRevision, Passwords.Outcome outcome) {
+      switch (outcome) {
+        case WRONG -> throw RpcError.AUTH_FAILED.exception();
+        case NOT_CHECKED -> throw RefusalReason.PASSWORD_QUEUE.exception();
+        case RIGHT -> {
+          var login =
+              InternalAuthenticateRequest.newBuilder()
+                  .setName(call.request().getName())
+                  .setSimpleToken(credentials.tokens().newPrefix())
+                  .build();
+          call.waitsFor(
+              proposer.propose(
+                  InternalRaftRequest.AUTHENTICATE_FIELD_NUMBER,
+                  login,
+                  onLoop(call, (ApplyResult r) -> loggedIn(call, authRevision, r))::accept));
+        }
+      }
+    }
+
+    private void loggedIn(
+        UnaryCall<AuthenticateRequest> call, long authRevision, ApplyResult result) {
+      if (result instanceof ApplyResult.Refused refused) {
+        throw refused.error();
+      }
+      call.markApplied();
+      ApplyResult.LoggedIn login = (ApplyResult.LoggedIn) result;
+      if (login.authRevision() == authRevision) {
+        credentials.tokens().issue(login, onLoop(call, token -> call.reply(answer(login, token))));
+      } else {
+        read(call); // users have changed since the password was right
+      }
+    }
+
+    private AuthenticateResponse answer(ApplyResult.LoggedIn login, String token) {
+      return AuthenticateResponse.newBuilder()
+          .setHeader(headers.message(login.revision()))
+          .setToken(token)
+          .build();
+    }
+
+    /// Goes on with the call when what it waits for is there; what is thrown then is its answer.
+    private <T> Consumer<T> onLoop(UnaryCall<AuthenticateRequest> call, Consumer<T> next) {
+      return value ->
+          call.loop()
+              .execute(
+                  () -> {
+                    if (!call.hasEnded()) {
+                      try {
+                        next.accept(value);
+                      } catch (RuntimeException e) {
+                        CallErrors.thrown(call, name(), e);
+                      }
+                    }
+                  });
+    }
+  }
+}

@@ -1,0 +1,8 @@
+/// Serves the Auth service, and identifies callers by their tokens.
+///
+/// Read in this order: [AuthOperations], [PasswordOperations] (those that hash a password),
+/// [TokenAuthenticator].
+@NullMarked
+package dev.etcdj.core.service.auth;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,294 @@
+package dev.etcdj.core.service.lease;
+
+import com.google.protobuf.ByteString;
+import dev.etcdj.core.consensus.propose.RequestIds;
+import dev.etcdj.core.consensus.propose.Timers;
+import dev.etcdj.core.lease.LeaseOutcome;
+import dev.etcdj.core.lease.LeaseOutcome.Found;
+import dev.etcdj.core.lease.LeaseOutcome.NotFound;
+import dev.etcdj.core.lease.LeaseOutcome.Unavailable;
+import dev.etcdj.core.lease.LeaseRenewals;
+import dev.etcdj.core.lease.Lessor;
+import dev.etcdj.core.pipeline.Access;
+import dev.etcdj.core.pipeline.LearnerPolicy;
+import dev.etcdj.core.pipeline.ProposedOperation;
+import dev.etcdj.core.pipeline.StreamCall;
+import dev.etcdj.core.pipeline.StreamHandler;
+import dev.etcdj.core.pipeline.StreamOperation;
+import dev.etcdj.core.pipeline.UnaryCall;
+import dev.etcdj.core.pipeline.UnaryOperation;
+import dev.etcdj.core.statemachine.auth.AuthInfo;
+import dev.etcdj.core.statemachine.auth.LeaseKeys;
+import dev.etcdj.core.statemachine.auth.Permission;
+import dev.etcdj.core.statemachine.state.ApplyResult;
+import dev.etcdj.core.statemachine.state.ReplicatedState;
+import dev.etcdj.core.statemachine.state.RequestCost;
+import dev.etcdj.core.statemachine.wire.LeaseGrants;
+import dev.etcdj.core.statemachine.wire.ResponseHeaders;
+import dev.etcdj.proto.etcdserverpb.InternalRaftRequest;
+import dev.etcdj.proto.etcdserverpb.LeaseGrantRequest;
+import dev.etcdj.proto.etcdserverpb.LeaseGrantResponse;
+import dev.etcdj.proto.etcdserverpb.LeaseKeepAliveRequest;
+import dev.etcdj.proto.etcdserverpb.LeaseLeasesRequest;
+import dev.etcdj.proto.etcdserverpb.LeaseLeasesResponse;
+import dev.etcdj.proto.etcdserverpb.LeaseRevokeRequest;
+import dev.etcdj.proto.etcdserverpb.LeaseRevokeResponse;
+import dev.etcdj.proto.etcdserverpb.LeaseStatus;
+import dev.etcdj.proto.etcdserverpb.LeaseTimeToLiveRequest;
+import dev.etcdj.proto.etcdserverpb.LeaseTimeToLiveResponse;
+import dev.etcdj.proto.etcdserverpb.ResponseHeader;
+import dev.etcdj.proto.status.EtcdException;
+import dev.etcdj.proto.status.RpcError;
+import java.util.List;
+
+/// `etcdserverpb.Lease`.
+public final class LeaseOperations {
+  private LeaseOperations() {}
+
+  private static ResponseHeader header(ReplicatedState state, ResponseHeaders headers) {
+    return headers.message(state.kv().revision());
+  }
+
+  public static final class Grant
+      extends ProposedOperation<LeaseGrantRequest, ApplyResult.Granted> {
+    private final ReplicatedState state;
+    private final ResponseHeaders headers;
+    private final RequestIds ids;
+
+    public Grant(ReplicatedState state, ResponseHeaders headers, RequestIds ids) {
+      super(
+          "etcdserverpb.Lease/LeaseGrant",
+          LeaseGrantRequest.getDefaultInstance(),
+          LearnerPolicy.REFUSED,
+          InternalRaftRequest.LEASE_GRANT_FIELD_NUMBER,
+          ApplyResult.Granted.class);
+      this.state = state;
+      this.headers = headers;
+      this.ids = ids;
+    }
+
+    @Override
+    public Permission permission(LeaseGrantRequest request) {
+      return Permission.ANY_USER;
+    }
+
+    @Override
+    public long quotaCost(LeaseGrantRequest request) {
+      return RequestCost.LEASE_BYTES;
+    }
+
+    @Override
+    protected byte[] body(UnaryCall<LeaseGrantRequest> call) {
+      LeaseGrantRequest request = call.request();
+      // A request id without its top bit is positive and nobody else's (LEASE-11).
+      long id = request.getID() != 0 ? request.getID() : ids.next() & Long.MAX_VALUE;
+      return LeaseGrants.decide(id, request.getTTL(), state.leases().minTtlSeconds()).toByteArray();
+    }
+
+    @Override
+    protected void answer(UnaryCall<LeaseGrantRequest> call, ApplyResult.Granted result) {
+      call.reply(
+          LeaseGrantResponse.newBuilder()
+              .setHeader(headers.message(result.revision()))
+              .setID(result.id())
+              .setTTL(result.ttlSeconds())
+              .build());
+    }
+  }
+
+  public static final class Revoke
+      extends ProposedOperation<LeaseRevokeRequest, ApplyResult.Revoked> {
+    private final ResponseHeaders headers;
+
+    public Revoke(ResponseHeaders headers) {
+      super(
+          "etcdserverpb.Lease/LeaseRevoke",
+          LeaseRevokeRequest.getDefaultInstance(),
+          LearnerPolicy.REFUSED,
+          InternalRaftRequest.LEASE_REVOKE_FIELD_NUMBER,
+          ApplyResult.Revoked.class);
+      this.headers = headers;
+    }
+
+    @Override
+    public Permission permission(LeaseRevokeRequest request) {
+      return new Permission.All(
+          List.of(Permission.ANY_USER, new Permission.WriteLease(request.getID())));
+    }
+
+    /// Apply asks for the keys.
+    @Override
+    public Permission permissionToBegin(LeaseRevokeRequest request) {
+      return Permission.ANY_USER;
+    }
+
+    @Override
+    protected void answer(UnaryCall<LeaseRevokeRequest> call, ApplyResult.Revoked result) {
+      call.reply(
+          LeaseRevokeResponse.newBuilder().setHeader(headers.message(result.revision())).build());
+    }
+  }
+
+  /// Asked of the leader, which alone knows when a lease ends.
+  public static final class TimeToLive extends UnaryOperation<LeaseTimeToLiveRequest> {
+    /// LEASE-63
+    private static final Lessor.TimeToLive UNKNOWN =
+        new Lessor.TimeToLive(false, false, 0, -1, List.of());
+
+    private final ReplicatedState state;
+    private final ResponseHeaders headers;
+    private final LeaseRenewals renewals;
+
+    public TimeToLive(ReplicatedState state, ResponseHeaders headers, LeaseRenewals renewals) {
+      super(
+          "etcdserverpb.Lease/LeaseTimeToLive",
+          LeaseTimeToLiveRequest.getDefaultInstance(),
+          LearnerPolicy.REFUSED);
+      this.state = state;
+      this.headers = headers;
+      this.renewals = renewals;
+    }
+
+    @Override
+    public Permission permission(LeaseTimeToLiveRequest request) {
+      return request.getKeys()
+          ? new Permission.All(
+              List.of(Permission.ANY_USER, new Permission.ReadLease(request.getID())))
+          : Permission.ANY_USER;
+    }
+
+    @Override
+    public Route route(LeaseTimeToLiveRequest request) {
+      return Route.READ_SERIALIZABLE;
+    }
+
+    @Override
+    protected void read(UnaryCall<LeaseTimeToLiveRequest> call) {
+      AuthInfo who = call.principal();
+      LeaseTimeToLiveRequest request = call.request();
+      renewals.timeToLive(
+          request.getID(),
+          request.getKeys(),
+          outcome -> call.loop().execute(() -> received(call, who, outcome)));
+    }
+
+    private void received(
+        UnaryCall<LeaseTimeToLiveRequest> call,
+        AuthInfo who,
+        LeaseOutcome<Lessor.TimeToLive> outcome) {
+      switch (outcome) {
+        case Found(Lessor.TimeToLive lease) -> answer(call, who, lease);
+        case NotFound() -> answer(call, who, UNKNOWN);
+        case Unavailable(RpcError why) -> call.fail(why.exception());
+      }
+    }
+
+    /// Keys may have come to the lease meanwhile, and users have changed (LEASE-60). Without keys,
+    /// who was recognised longer ago is answered too.
+    private void answer(
+        UnaryCall<LeaseTimeToLiveRequest> call, AuthInfo who, Lessor.TimeToLive found) {
+      EtcdException refusal =
+          state
+              .auth()
+              .current()
+              .refusal(who, permission(call.request()), new FoundKeys(found.keys()));
+      if (refusal != null) {
+        call.fail(refusal);
+        return;
+      }
+      call.reply(
+          LeaseTimeToLiveResponse.newBuilder()
+              .setHeader(header(state, headers))
+              .setID(call.request().getID())
+              .setTTL(found.remainingSeconds())
+              .setGrantedTTL(found.ttlSeconds())
+              .addAllKeys(found.keys())
+              .build());
+    }
+  }
+
+  /// The keys that an answer would tell, whatever has become of them since.
+  private record FoundKeys(List<ByteString> found) implements LeaseKeys {
+    @Override
+    public List<ByteString> keys(long lease) {
+      return found;
+    }
+
+    @Override
+    public List<Long> ids() {
+      return List.of();
+    }
+  }
+
+  public static final class Leases extends UnaryOperation<LeaseLeasesRequest> {
+    private final ReplicatedState state;
+    private final ResponseHeaders headers;
+    private final LeaseRenewals renewals;
+
+    public Leases(ReplicatedState state, ResponseHeaders headers, LeaseRenewals renewals) {
+      super(
+          "etcdserverpb.Lease/LeaseLeases",
+          LeaseLeasesRequest.getDefaultInstance(),
+          LearnerPolicy.REFUSED);
+      this.state = state;
+      this.headers = headers;
+      this.renewals = renewals;
+    }
+
+    @Override
+    public Permission permission(LeaseLeasesRequest request) {
+      return new Permission.All(List.of(Permission.ANY_USER, new Permission.ReadAllLeases()));
+    }
+
+    @Override
+    public Route route(LeaseLeasesRequest request) {
+      return Route.READ_SERIALIZABLE;
+    }
+
+    @Override
+    protected void read(UnaryCall<LeaseLeasesRequest> call) {
+      LeaseLeasesResponse.Builder response =
+          LeaseLeasesResponse.newBuilder().setHeader(header(state, headers));
+      for (long id : renewals.ids()) {
+        response.addLeases(LeaseStatus.newBuilder().setID(id));
+      }
+      call.reply(response.build());
+    }
+  }
+
+  public static final class KeepAlive extends StreamOperation<LeaseKeepAliveRequest> {
+    final ReplicatedState state;
+    final ResponseHeaders headers;
+    final LeaseRenewals renewals;
+    final Timers timers;
+
+    public KeepAlive(
+        ReplicatedState state, ResponseHeaders headers, LeaseRenewals renewals, Timers timers) {
+      super(
+          "etcdserverpb.Lease/LeaseKeepAlive",
+          LeaseKeepAliveRequest.getDefaultInstance(),
+          LearnerPolicy.REFUSED,
+          false);
+      this.state = state;
+      this.headers = headers;
+      this.renewals = renewals;
+      this.timers = timers;
+    }
+
+    @Override
+    public Permission permission(LeaseKeepAliveRequest request) {
+      return new Permission.All(
+          List.of(Permission.ANY_USER, new Permission.WriteLease(request.getID())));
+    }
+
+    @Override
+    public boolean needsEntries() {
+      return false;
+    }
+
+    @Override
+    protected StreamHandler<LeaseKeepAliveRequest> open(StreamCall call, Access access) {
+      return new KeepAliveHandler(this, call, access);
+    }
+  }
+}

@@ -1,0 +1,80 @@
+package dev.etcdj.core.service.watch;
+
+import com.google.protobuf.ByteString;
+import dev.etcdj.core.pipeline.Access;
+import dev.etcdj.core.pipeline.LearnerPolicy;
+import dev.etcdj.core.pipeline.ProgressAfterReads;
+import dev.etcdj.core.pipeline.StreamCall;
+import dev.etcdj.core.pipeline.StreamHandler;
+import dev.etcdj.core.pipeline.StreamLifecycle;
+import dev.etcdj.core.pipeline.StreamOperation;
+import dev.etcdj.core.pipeline.WatchFlowControl;
+import dev.etcdj.core.pipeline.WatchTimes;
+import dev.etcdj.core.statemachine.auth.Permission;
+import dev.etcdj.core.statemachine.wire.ResponseHeaders;
+import dev.etcdj.mvcc.watch.WatchHub;
+import dev.etcdj.proto.etcdserverpb.WatchCreateRequest;
+import dev.etcdj.proto.etcdserverpb.WatchRequest;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+
+/// `etcdserverpb.Watch`.
+public final class WatchOperations {
+  private WatchOperations() {}
+
+  public static final class Watch extends StreamOperation<WatchRequest> {
+    private static final ByteString LEAST_KEY = ByteString.copyFrom(new byte[1]);
+
+    final WatchHub watches;
+    final ResponseHeaders headers;
+    final ProgressAfterReads progressAfterReads;
+    final WatchTimes watchTimes;
+    public final Set<OpenWatch> open = ConcurrentHashMap.newKeySet();
+
+    public Watch(
+        WatchHub watches,
+        ResponseHeaders headers,
+        ProgressAfterReads progressAfterReads,
+        WatchTimes watchTimes) {
+      super(
+          "etcdserverpb.Watch/Watch",
+          WatchRequest.getDefaultInstance(),
+          LearnerPolicy.REFUSED,
+          false);
+      this.watches = watches;
+      this.headers = headers;
+      this.progressAfterReads = progressAfterReads;
+      this.watchTimes = watchTimes;
+    }
+
+    /// An empty key stands for the least key (WATCH-10).
+    static ByteString key(WatchCreateRequest request) {
+      return request.getKey().isEmpty() ? LEAST_KEY : request.getKey();
+    }
+
+    /// Of each request: to watch is to read (AUTH-75). The range counts as it was sent, so that a
+    /// lone zero byte as its end asks for all that follows (WATCH-14).
+    @Override
+    public Permission permission(WatchRequest request) {
+      if (!request.hasCreateRequest()) {
+        return Permission.NOTHING;
+      }
+      WatchCreateRequest create = request.getCreateRequest();
+      return new Permission.Read(key(create), create.getRangeEnd());
+    }
+
+    /// Lists a stream for reports until it is closed.
+    void opened(StreamCall call, WatchFlowControl flowControl) {
+      if (call instanceof StreamLifecycle<?> lifecycle) {
+        OpenWatch watch = new OpenWatch(lifecycle, flowControl);
+        call.onClose(() -> open.remove(watch));
+        open.add(watch);
+      }
+    }
+
+    @Override
+    protected StreamHandler<WatchRequest> open(StreamCall call, Access access) {
+      return new WatchHandler(this, call, access);
+    }
+  }
+}

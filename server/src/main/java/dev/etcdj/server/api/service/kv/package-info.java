@@ -1,8 +1,0 @@
-/// Serves the KV service: ranges, puts, deletes, transactions and compactions.
-///
-/// Read in this order: [KvOperations], [Validation], [RangeStreamHandler]. [ReadSize] and
-/// [ResponseCost] estimate what a request will take.
-@NullMarked
-package dev.etcdj.server.api.service.kv;
-
-import org.jspecify.annotations.NullMarked;

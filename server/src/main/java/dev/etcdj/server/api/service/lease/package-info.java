@@ -1,7 +1,0 @@
-/// Serves the Lease service.
-///
-/// Read in this order: [LeaseOperations], [KeepAliveHandler] (one stream of keepalives).
-@NullMarked
-package dev.etcdj.server.api.service.lease;
-
-import org.jspecify.annotations.NullMarked;

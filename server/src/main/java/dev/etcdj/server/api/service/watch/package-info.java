@@ -1,8 +1,0 @@
-/// Serves the Watch service.
-///
-/// Read in this order: [WatchOperations], [WatchHandler] (one stream), [ClientFullCheck] (finds a
-/// client that does not read).
-@NullMarked
-package dev.etcdj.server.api.service.watch;
-
-import org.jspecify.annotations.NullMarked;
