@@ -19,6 +19,7 @@ import io.netty.handler.codec.http2.Http2ConnectionHandler;
 import io.netty.handler.ssl.SslHandler;
 import io.netty.util.AsciiString;
 import io.netty.util.concurrent.GlobalEventExecutor;
+import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -79,24 +80,43 @@ final class GrpcConnections {
     pipeline.addBefore(first.name(), null, new SmallWrites(slices));
     ChannelHandlerContext context = codec.start(first, attributes);
     pipeline.addAfter(first.name(), null, reads);
-    // Each frame listener stands in front of those installed before it.
-    DirectCalls.install(context, codec, direct, attributes);
-    flow.markUnaryCalls(unaryPaths);
-    CallDeadlines.install(codec, unaryPaths);
-    CallHeaders.install(codec);
-    if (routes != null) {
-      HttpStreams.install(codec, httpKey, routes, requests, reads.allowance());
-    }
-    pipeline.addBefore(context.name(), null, new BdpPings(http2));
-    // Where etcd serves gRPC and HTTP with TLS, Go's HTTP/2 server reads the pings, and takes all.
+
+    // The frame listeners, in the order in which they see a frame.
+    List<Runnable> listeners = new ArrayList<>();
+    // Keeps the size of the HPACK table within the client's SETTINGS.
+    listeners.add(() -> HeaderTableUpdates.install(http2));
+    // Closes the connection if the client pings too often. Where etcd serves gRPC and HTTP with
+    // TLS, Go's HTTP/2 server reads the pings, and accepts all.
     if (routes == null || pipeline.get(SslHandler.class) == null) {
-      long minNanos = limits.grpc().keepaliveMinNanos();
-      pipeline.addBefore(
-          context.name(), null, new PingPolicy(http2, minNanos, limits.floodClock()));
+      PingPolicy pings =
+          new PingPolicy(http2, limits.grpc().keepaliveMinNanos(), limits.floodClock());
+      listeners.add(() -> pipeline.addBefore(context.name(), null, pings));
     }
-    HeaderTableUpdates.install(http2);
+    // Delays the acknowledgement of the pings with which grpc-go measures the bandwidth.
+    listeners.add(() -> pipeline.addBefore(context.name(), null, new BdpPings(http2)));
+    // Serves the streams that are not gRPC. The listeners below see only gRPC calls.
+    if (routes != null) {
+      listeners.add(() -> HttpStreams.install(codec, httpKey, routes, requests, reads.allowance()));
+    }
+    // Refuses a call whose headers are invalid.
+    listeners.add(() -> CallHeaders.install(codec));
+    // Ends a call when its grpc-timeout has passed.
+    listeners.add(() -> CallDeadlines.install(codec, unaryPaths));
+    // Tells flow control which calls are unary.
+    listeners.add(() -> flow.markUnaryCalls(unaryPaths));
+    // Serves the calls of the fast path.
+    listeners.add(() -> DirectCalls.install(context, codec, direct, attributes));
+    // SendProgress comes next, and counts window updates. It is installed above, because the codec
+    // needs it to start. grpc-java's own listener comes last, and serves all other calls.
+    installInReverse(listeners);
+
     ConnectionAbort.install(context, http2.connection());
     open.add(first.channel());
+  }
+
+  /// Installs the last listener first, because each one wraps the decoder's current listener.
+  private static void installInReverse(List<Runnable> listeners) {
+    listeners.reversed().forEach(Runnable::run);
   }
 
   /// Sends GOAWAY on each connection, and waits for at most `graceNanos` until that is done.
