@@ -6,8 +6,8 @@ import dev.etcdj.server.autojoin.AutoJoinFiles;
 import dev.etcdj.server.autojoin.OperatorRequest;
 import dev.etcdj.server.durable.DataDir;
 import dev.etcdj.server.durable.Fence;
-import dev.etcdj.server.durable.RecoveryMark;
-import dev.etcdj.server.durable.RefetchMark;
+import dev.etcdj.server.durable.MarkerFile;
+import dev.etcdj.server.durable.QuorumRecovery;
 import dev.etcdj.server.durable.StartException;
 import dev.etcdj.wal.io.RealFileStore;
 import java.io.IOException;
@@ -52,13 +52,13 @@ public final class MemberRequests {
       if (stopped == null) {
         return ask(OperatorRequest.RECOVER_QUORUM, force, expiresLeases);
       }
-      if (RefetchMark.exists(dir.root())) {
+      if (MarkerFile.REFETCH.exists(dir)) {
         throw new OfflineException(
             "this member is marked to refetch its data: recover another one");
       }
       // A replaced member would not start, and would keep the request until its fence is lifted.
       var _ = Fence.open(new RealFileStore(), dir, false);
-      new RecoveryMark(new RealFileStore(), dir).write(0, expiresLeases);
+      QuorumRecovery.request(new RealFileStore(), dir, 0, expiresLeases);
       return "At its next start the member continues as the only voter, and raises the revision. Set the data of all other members aside first.";
     }
   }

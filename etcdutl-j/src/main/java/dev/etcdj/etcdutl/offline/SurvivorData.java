@@ -6,8 +6,8 @@ import dev.etcdj.mvcc.backend.LmdbBackend;
 import dev.etcdj.mvcc.backend.ReadView;
 import dev.etcdj.mvcc.schema.Meta;
 import dev.etcdj.server.durable.DataDir;
+import dev.etcdj.server.durable.MarkerFile;
 import dev.etcdj.server.durable.OfflineKeys;
-import dev.etcdj.server.durable.RefetchMark;
 import dev.etcdj.server.durable.StoreMap;
 import dev.etcdj.wal.Wal;
 import dev.etcdj.wal.io.RealFileStore;
@@ -27,7 +27,7 @@ public record SurvivorData(long committedIndex, long appliedIndex, long revision
     if (!LmdbBackend.isStore(dir.db())) {
       throw new OfflineException(dir.db() + " is not a store of etcd-j");
     }
-    if (RefetchMark.exists(dir.root())) {
+    if (MarkerFile.REFETCH.exists(dir)) {
       throw new OfflineException("this member is marked to refetch its data: recover another one");
     }
     RealFileStore files = new RealFileStore();

@@ -7,9 +7,9 @@ import dev.etcdj.server.autojoin.JoinMessages.Exclusion;
 import dev.etcdj.server.durable.DataDir;
 import dev.etcdj.server.durable.Fence;
 import dev.etcdj.server.durable.Folders;
-import dev.etcdj.server.durable.RecoveryMark;
+import dev.etcdj.server.durable.MarkerFile;
+import dev.etcdj.server.durable.QuorumRecovery;
 import dev.etcdj.server.durable.RecoveryRevision;
-import dev.etcdj.server.durable.RefetchMark;
 import dev.etcdj.server.durable.RestoreScratch;
 import dev.etcdj.server.durable.StartException;
 import dev.etcdj.wal.Wal;
@@ -86,7 +86,7 @@ public final class AutoJoinFiles {
   }
 
   private boolean refetches() {
-    return files.exists(RefetchMark.path(dir.root()));
+    return MarkerFile.REFETCH.exists(files, dir);
   }
 
   public boolean isJoining() {
@@ -112,8 +112,9 @@ public final class AutoJoinFiles {
     return files.exists(dir.restoring());
   }
 
-  RecoveryMark recoveryMark() {
-    return new RecoveryMark(files, dir);
+  /// See [QuorumRecovery#request].
+  void recoverAtNextStart(long revision, boolean expiresLeases) {
+    QuorumRecovery.request(files, dir, revision, expiresLeases);
   }
 
   /// Clears away what an interrupted attempt to join has left. Only without [#hasData].
@@ -207,7 +208,7 @@ public final class AutoJoinFiles {
       files.syncDirectory(dir.root());
     }
     // It would bring the member's former ID back.
-    var _ = take(RefetchMark.path(dir.root()));
+    var _ = take(MarkerFile.REFETCH.path(dir));
     LOG.atWarn().addKeyValue("path", aside).log("auto-join: set the member's data aside");
     return aside;
   }

@@ -157,7 +157,7 @@ final class MemberActions {
     stop(
         "the operator has asked to recover the quorum",
         () -> {
-          files.recoveryMark().write(highestKnown, expiresLeases);
+          files.recoverAtNextStart(highestKnown, expiresLeases);
           answer(OperatorRequest.RECOVER_QUORUM, true, text);
         });
   }

@@ -21,13 +21,14 @@ import java.nio.file.attribute.PosixFilePermissions;
 /// ```
 /// <root>/fence                          the member is empty and was replaced, see [Fence]
 /// <root>/removed                        the member is empty and was removed
+/// <root>/refetch                        the data is to be replaced, see [MarkerFile]
 /// <root>/member/wal/<seq>-<index>.wal   the log
 /// <root>/member/history                 the last hour, for `etcdctl-j doctor`
 /// <root>/member/snap/db                 the store
 /// <root>/member/snap/<index>.snap.db    a leader's snapshot that is to replace the store
 /// <root>/member/snap/watermarks         how far the other members were, see [Watermarks]
-/// <root>/member/snap/damaged            the store was found damaged, see `DamageMark`
-/// <root>/member/snap/recovering         a recovery is not finished, see [RecoveryMark]
+/// <root>/member/snap/damaged            the store was found damaged, see [MarkerFile]
+/// <root>/member/snap/recovering         a recovery is not finished, see [MarkerFile]
 /// <root>/member/snap/fence              the member was replaced or removed, see [Fence]
 /// <root>/member/snap/tmp*               leftovers, deleted at start
 /// ```

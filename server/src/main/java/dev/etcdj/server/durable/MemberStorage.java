@@ -5,8 +5,11 @@ import dev.etcdj.core.membership.MemberIds;
 import dev.etcdj.core.statemachine.state.ClusterMembership;
 import dev.etcdj.core.statemachine.wire.RaftpbConfChangeCodec;
 import dev.etcdj.mvcc.backend.Backend;
+import dev.etcdj.mvcc.backend.BackendListener;
 import dev.etcdj.mvcc.backend.BackendOptions;
+import dev.etcdj.mvcc.backend.BackendSpace;
 import dev.etcdj.mvcc.backend.Bucket;
+import dev.etcdj.mvcc.backend.CommitTimes;
 import dev.etcdj.mvcc.backend.LmdbBackend;
 import dev.etcdj.mvcc.backend.LmdbOptions;
 import dev.etcdj.mvcc.backend.ReadView;
@@ -27,6 +30,7 @@ import dev.etcdj.wal.WalRecovery;
 import dev.etcdj.wal.io.FileStore;
 import dev.etcdj.wal.io.RealFileStore;
 import dev.etcdj.wal.record.WalMetadata;
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.InstantSource;
@@ -96,7 +100,7 @@ public record MemberStorage(
             config.storage().unsafeNoFsync(),
             config.storage().walFiles());
     try {
-      if (RefetchMark.exists(dir.root())) {
+      if (MarkerFile.REFETCH.exists(files, dir)) {
         requireNotForced(config);
         dir.prepare();
         new Refetch(config, dir, files, walConfig, joining.running()).run();
@@ -116,16 +120,15 @@ public record MemberStorage(
           StoreMap.forMember(dir.db(), config.limits().quotaBackendBytes())
               .withUnsafeNoFsync(config.storage().unsafeNoFsync())
               .withCompression(config.storage().compressValues());
-      DamageMark damage = new DamageMark(dir);
       LmdbBackend backend =
           LmdbBackend.open(
               dir.snap(),
               lmdb,
-              backendOptions.withListener(damage.writingBefore(backendOptions.listener())));
+              backendOptions.withListener(recordingDamage(files, dir, backendOptions.listener())));
       SnapshotInstall install =
           new SnapshotInstall(backend, new SnapshotFiles(dir.snap()), () -> {});
       try {
-        damage.verifyIfMarked(backend);
+        verifyIfDamaged(files, dir, backend);
         new Defragmentation(
                 backend, dir.db(), backendOptions.nanoClock(), Defragmentation.Listener.NONE)
             .runIfWorthwhile(config.storage().defragThresholdBytes());
@@ -166,6 +169,55 @@ public record MemberStorage(
     }
   }
 
+  /// A listener that writes [MarkerFile#DAMAGED] before it notifies `next`, which exits the
+  /// process.
+  private static BackendListener recordingDamage(
+      FileStore files, DataDir dir, BackendListener next) {
+    return new BackendListener() {
+      @Override
+      public void failed(StorageException failure) {
+        if (!MemberLog.remedy(failure).isEmpty()) {
+          try {
+            MarkerFile.DAMAGED.write(files, dir, "");
+          } catch (IOException e) {
+            LOG.atWarn().setCause(e).log("cannot record that the store is damaged");
+          }
+        }
+        next.failed(failure);
+      }
+
+      @Override
+      public void committed(CommitTimes times) {
+        next.committed(times);
+      }
+
+      @Override
+      public void spaceChanged(BackendSpace space) {
+        next.spaceChanged(space);
+      }
+    };
+  }
+
+  /// If [MarkerFile#DAMAGED] exists, reads all values and then deletes it.
+  ///
+  /// @throws StorageException when a value is damaged; the marker file stays
+  private static void verifyIfDamaged(FileStore files, DataDir dir, Backend backend) {
+    if (!MarkerFile.DAMAGED.exists(files, dir)) {
+      return;
+    }
+    LOG.atInfo()
+        .addKeyValue("path", MarkerFile.DAMAGED.path(dir))
+        .log("the member has found damage in its store before; verifying all values");
+    try (ReadView view = backend.read()) {
+      view.scanLent(Bucket.KEY, new byte[0], null, (_, _, _) -> true);
+    }
+    try {
+      MarkerFile.DAMAGED.delete(files, dir);
+    } catch (IOException e) {
+      LOG.atWarn().setCause(e).log("the store is intact, but its mark cannot be removed");
+    }
+  }
+
   /// The same over a store that is open already, on whatever disk.
   ///
   /// @param cluster whom a new log is made for; null when there is a log
@@ -197,7 +249,7 @@ public record MemberStorage(
     if (cluster != null) {
       return create(config, files, dir, walConfig, backend, install, cluster);
     }
-    boolean recovers = config.cluster().forceNew() || new RecoveryMark(files, dir).exists();
+    boolean recovers = config.cluster().forceNew() || MarkerFile.RECOVERING.exists(files, dir);
     Fence fence = Fence.open(files, dir, recovers);
     // A recovery applies the rest of the log before the member runs.
     long loadedBytes = recovers ? Long.MAX_VALUE : logBytes;

@@ -1,5 +1,7 @@
 package dev.etcdj.server.durable;
 
+import static java.nio.charset.StandardCharsets.US_ASCII;
+
 import dev.etcdj.core.membership.PeerDirectory;
 import dev.etcdj.core.statemachine.state.AlarmStore;
 import dev.etcdj.core.statemachine.state.ClusterMembership;
@@ -14,6 +16,7 @@ import dev.etcdj.mvcc.backend.Backend;
 import dev.etcdj.mvcc.backend.ReadView;
 import dev.etcdj.mvcc.schema.Meta;
 import dev.etcdj.proto.check.InvariantViolation;
+import dev.etcdj.proto.check.StorageException;
 import dev.etcdj.raft.log.ConfState;
 import dev.etcdj.raft.log.Entry;
 import dev.etcdj.raft.log.EntryType;
@@ -24,24 +27,31 @@ import dev.etcdj.server.durable.snapshot.DemandingCommit;
 import dev.etcdj.server.durable.snapshot.LeaseCheckpoints;
 import dev.etcdj.wal.WalRecovery;
 import dev.etcdj.wal.io.FileStore;
+import dev.etcdj.wal.io.StoredFile;
 import dev.etcdj.wal.record.WalSnapshot;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.util.List;
 
-/// Carries out `recover-quorum` and `--force-new-cluster` while the member starts. Both write a
-/// [RecoveryMark]. [LoneMember] then removes the other members, and the revision is raised and
-/// marked compacted.
+/// Carries out `recover-quorum` and `--force-new-cluster` while the member starts. Both write
+/// [MarkerFile#RECOVERING]. [LoneMember] then removes the other members, and the revision is raised
+/// and marked compacted.
 ///
 /// The committed entries are applied first, so that they keep the revisions that clients were told.
 /// No entry describes the new revision. The log therefore begins anew behind a snapshot record, and
 /// every member that joins gets a copy of the store. Each step may be repeated after a crash.
-final class QuorumRecovery {
+public final class QuorumRecovery {
+  private static final int MAX_REQUEST_BYTES = 64;
+  private static final String EXPIRE_LEASES = " expire-leases";
   private static final KvStore.Options REPLAY =
       new KvStore.Options(1_000, 0, () -> 0, () -> {}, StoreMetrics.NONE, Long.MAX_VALUE, 0);
 
+  private record Request(long revision, boolean expiresLeases) {}
+
   private final ServerConfig config;
   private final Backend backend;
-  private final RecoveryMark mark;
+  private final FileStore files;
+  private final DataDir dir;
   private final MemberStorage.Revisions revisions;
 
   /// @param backend has no thread that commits yet
@@ -50,7 +60,23 @@ final class QuorumRecovery {
     this.revisions = revisions;
     this.config = config;
     this.backend = backend;
-    this.mark = new RecoveryMark(files, DataDir.of(config.storage()));
+    this.files = files;
+    this.dir = DataDir.of(config.storage());
+  }
+
+  /// Makes the next start recover the quorum. The request is durable on return. Its file holds
+  /// `revision` in decimal, followed by ` expire-leases` if the leases are to expire.
+  ///
+  /// @param revision the member continues above this revision and its own
+  /// @param expiresLeases see [InheritedLeases]
+  /// @throws StorageException if the disk fails
+  public static void request(FileStore files, DataDir dir, long revision, boolean expiresLeases) {
+    try {
+      MarkerFile.RECOVERING.write(
+          files, dir, revision + (expiresLeases ? EXPIRE_LEASES : "") + "\n");
+    } catch (IOException e) {
+      throw failure(dir, "cannot be written", e);
+    }
   }
 
   /// Does nothing unless a recovery was asked for.
@@ -58,7 +84,7 @@ final class QuorumRecovery {
   /// @return the log as it is afterwards
   /// @throws StartException if this member cannot continue alone; nothing was changed then
   WalRecovery run(WalRecovery log) throws StartException {
-    if (!config.cluster().forceNew() && !mark.exists()) {
+    if (!config.cluster().forceNew() && !isRequested()) {
       return log;
     }
     LoneMember lone;
@@ -84,37 +110,37 @@ final class QuorumRecovery {
               .formatted(lastIndex, applied));
     }
     // A flag that was left on must not raise the revision at every start.
-    if (!mark.exists()
+    if (!isRequested()
         && lone.changesMembers()
         && config.features().has(Feature.FORCE_NEW_CLUSTER_BUMP)) {
-      mark.write(0);
+      request(files, dir, 0, false);
     }
     // Without a new revision the log stays, and a member that joins would be sent this entry.
-    if (!mark.exists()
+    if (!isRequested()
         && applied > log.hardState().commit()
         && log.entries().stream()
             .anyMatch(entry -> entry.index() == applied && entry.term() != appliedTerm)) {
       throw refusal("its WAL and its store have different terms at index " + applied);
     }
     WalRecovery forced = lone.write();
-    return mark.exists() ? raiseRevision(forced, applied) : forced;
+    return isRequested() ? raiseRevision(forced, applied) : forced;
   }
 
   private StartException refusal(String reason) {
-    // A mark that stayed would refuse every later start too.
-    if (mark.exists()) {
-      mark.remove();
+    // A request that stayed would make every later start fail too.
+    if (isRequested()) {
+      deleteRequest();
     }
     return new StartException(
         ("cannot force a new cluster: %s. Keep this data directory, which may be the last copy. If no"
                 + " other member has the data, run `etcdutl-j snapshot restore %s --skip-hash-check"
                 + " --raise-revision` with a new --data-dir")
-            .formatted(reason, DataDir.of(config.storage()).db()));
+            .formatted(reason, dir.db()));
   }
 
   private WalRecovery raiseRevision(WalRecovery log, long applied) {
     long revision = apply(log, applied);
-    RecoveryMark.Contents asked = mark.read();
+    Request asked = readRequest();
     LeaseCheckpoints.removeAll(backend);
     if (asked.expiresLeases()) {
       InheritedLeases.expire(backend, this::commit);
@@ -133,7 +159,7 @@ final class QuorumRecovery {
       log.wal().append(begin, List.of(), log.hardState());
       log.wal().sync();
     }
-    mark.remove();
+    deleteRequest();
     return new WalRecovery(
         log.wal(),
         log.metadata(),
@@ -202,6 +228,35 @@ final class QuorumRecovery {
 
   private void commit() {
     DemandingCommit.onThisThread(backend).run();
+  }
+
+  private boolean isRequested() {
+    return MarkerFile.RECOVERING.exists(files, dir);
+  }
+
+  private Request readRequest() {
+    try (StoredFile file = files.open(MarkerFile.RECOVERING.path(dir), FileStore.Access.READ)) {
+      ByteBuffer bytes = ByteBuffer.allocate(MAX_REQUEST_BYTES);
+      var _ = file.read(bytes, 0);
+      String text = US_ASCII.decode(bytes.flip()).toString().strip();
+      return new Request(
+          Long.parseLong(text.replace(EXPIRE_LEASES, "")), text.endsWith(EXPIRE_LEASES));
+    } catch (IOException | NumberFormatException e) {
+      throw failure(dir, "cannot be read", e);
+    }
+  }
+
+  private void deleteRequest() {
+    try {
+      MarkerFile.RECOVERING.delete(files, dir);
+    } catch (IOException e) {
+      throw failure(dir, "cannot be deleted", e);
+    }
+  }
+
+  private static StorageException failure(DataDir dir, String problem, Exception cause) {
+    return new StorageException(
+        MarkerFile.RECOVERING.path(dir), -1, problem + ": " + cause.getMessage(), cause);
   }
 
   private static final class NoPeers implements PeerDirectory {

@@ -78,28 +78,28 @@ final class Refetch {
   /// @throws StartException with one line for the operator
   void run() throws StartException {
     try {
-      RefetchMark mark = RefetchMark.read(dir.root());
+      RefetchRequest.Contents request = RefetchRequest.Contents.read(dir);
       LOG.atInfo().addKeyValue("data-dir", dir.root()).log("fetching everything from the cluster");
       try (LmdbBackend.Hold _ = LmdbBackend.hold(dir.snap())) {
         dir.removeLeftovers();
-        replace(mark);
+        replace(request);
       }
-      RefetchMark.remove(dir.root());
+      MarkerFile.REFETCH.delete(files, dir);
     } catch (IOException e) {
       throw new StartException("cannot refetch the data from the cluster: " + e, e);
     }
   }
 
-  private void replace(RefetchMark mark) throws StartException, IOException {
+  private void replace(RefetchRequest.Contents request) throws StartException, IOException {
     Path copy = dir.snap().resolve("tmp-refetch");
     RunningCluster.Copy taken;
     try (OutputStream out = Files.newOutputStream(copy)) {
-      taken = cluster.copyStore(others(mark), mark.cluster(), out);
+      taken = cluster.copyStore(others(request), request.cluster(), out);
     }
     Snapshot state = taken.metadata();
     List<Member> members = members(copy);
-    Member self = self(mark, members);
-    HardState promised = promised(mark, self, members, taken);
+    Member self = self(request, members);
+    HardState promised = promised(request, self, members, taken);
     requireOnlyWalFiles();
     // The copy is checked and durable before anything that it replaces is deleted.
     var _ = new SnapshotFiles(dir.snap()).keep(state.index(), copy, () -> 0);
@@ -122,9 +122,9 @@ final class Refetch {
   }
 
   /// Where the others are, as the member knew them, then as the settings have them.
-  private List<String> others(RefetchMark mark) {
+  private List<String> others(RefetchRequest.Contents request) {
     List<String> own = Urls.texts(config.identity().peerUrls());
-    List<String> urls = new ArrayList<>(mark.peerUrls());
+    List<String> urls = new ArrayList<>(request.peerUrls());
     config.cluster().initialMembers().values().forEach(listed -> urls.addAll(Urls.texts(listed)));
     return urls.stream().distinct().filter(url -> !own.contains(url)).toList();
   }
@@ -140,26 +140,26 @@ final class Refetch {
     return members;
   }
 
-  private Member self(RefetchMark mark, List<Member> members) throws StartException {
+  private Member self(RefetchRequest.Contents request, List<Member> members) throws StartException {
     List<String> own = Urls.texts(config.identity().peerUrls());
     for (Member member : members) {
-      if (mark.member() == 0
+      if (request.member() == 0
           ? member.peerUrls().stream().anyMatch(own::contains)
-          : member.id() == mark.member()) {
+          : member.id() == request.member()) {
         return member;
       }
     }
     throw new StartException(
         "the cluster knows no member %s: %s"
             .formatted(
-                mark.member() == 0 ? "at " + own : MemberIds.hex(mark.member()),
+                request.member() == 0 ? "at " + own : MemberIds.hex(request.member()),
                 MemberLog.REPLACE_MEMBER));
   }
 
   private HardState promised(
-      RefetchMark mark, Member self, List<Member> members, RunningCluster.Copy taken)
+      RefetchRequest.Contents request, Member self, List<Member> members, RunningCluster.Copy taken)
       throws StartException {
-    HardState logged = mark.promised();
+    HardState logged = request.promised();
     long commit = taken.metadata().index();
     long highest = Math.max(logged.term(), taken.metadata().term());
     for (Member member : members) {

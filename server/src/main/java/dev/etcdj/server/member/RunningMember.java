@@ -15,8 +15,8 @@ import dev.etcdj.server.cluster.version.Version;
 import dev.etcdj.server.config.ServerConfig;
 import dev.etcdj.server.config.Urls;
 import dev.etcdj.server.durable.DataDir;
+import dev.etcdj.server.durable.MarkerFile;
 import dev.etcdj.server.durable.MemberStorage;
-import dev.etcdj.server.durable.RefetchMark;
 import dev.etcdj.server.durable.StartException;
 import dev.etcdj.server.durable.convert.DirectoryExport;
 import dev.etcdj.server.durable.convert.DirectoryImport;
@@ -111,7 +111,7 @@ public final class RunningMember implements AutoCloseable {
       throws StartException {
     TokenOptions tokens = StartCheck.require(config);
     ListenAddresses.requireFree(config);
-    boolean refetches = RefetchMark.exists(config.storage().dataDir());
+    boolean refetches = MarkerFile.REFETCH.exists(DataDir.of(config.storage()));
     MemberLifecycle lifecycle = new MemberLifecycle();
     AutoJoinWiring autoJoin =
         config.cluster().autoJoin().enabled() ? new AutoJoinWiring(config, lifecycle) : null;

@@ -10,6 +10,7 @@ import dev.etcdj.core.consensus.propose.Timers;
 import dev.etcdj.server.config.ServerConfig;
 import dev.etcdj.server.durable.DataDir;
 import dev.etcdj.server.durable.Fence;
+import dev.etcdj.server.durable.MarkerFile;
 import dev.etcdj.server.durable.StartException;
 import dev.etcdj.wal.Wal;
 import dev.etcdj.wal.WalConfig;
@@ -173,7 +174,7 @@ class AutoJoinStartTest {
     createWal();
     files.request(OperatorRequest.RECOVER_QUORUM, true);
     assertTrue(start(JoinBackup.NONE).isDone());
-    assertFalse(files.recoveryMark().exists());
+    assertFalse(MarkerFile.RECOVERING.exists(disk, DIR));
     assertNull(files.takeRequest());
     AutoJoinFiles.Outcome answer = files.takeAnswer(OperatorRequest.RECOVER_QUORUM);
     assertTrue(answer != null && !answer.done());

@@ -129,7 +129,7 @@ class QuorumRecoveryTest {
     }
     // A member that joined from these entries would not get the new revision.
     assertEquals(log.applied() + 1, log.memory().firstIndex());
-    assertFalse(new RecoveryMark(files, DIR).exists());
+    assertFalse(MarkerFile.RECOVERING.exists(files, DIR));
     KvStore keys = OfflineKeys.open(backend);
     assertEquals(keys.revision(), keys.compactedRevision());
     assertEquals(2, keys.keyCount(), "the key, and the empty row that carries the revision");
@@ -141,7 +141,7 @@ class QuorumRecoveryTest {
     boolean failed = true;
     for (int sync = 0; failed; sync++) {
       createLog(false);
-      new RecoveryMark(files, DIR).write(FLOOR);
+      QuorumRecovery.request(files, DIR, FLOOR, false);
       files.failSync(sync);
       try {
         var _ = open(_ -> {});
@@ -161,7 +161,7 @@ class QuorumRecoveryTest {
   void entriesThatFillBothMemtablesAreCommitted() throws Exception {
     createLog(false);
     backend = new MemoryBackend(OPTIONS.withCadence(1, 1));
-    new RecoveryMark(files, DIR).write(FLOOR);
+    QuorumRecovery.request(files, DIR, FLOOR, false);
     var _ = assertRecovered(assertTimeoutPreemptively(Duration.ofSeconds(30), () -> open(_ -> {})));
   }
 
@@ -170,7 +170,7 @@ class QuorumRecoveryTest {
     for (boolean expiresLeases : new boolean[] {false, true}) {
       var grant = LeaseGrantRequest.newBuilder().setID(7).setTTL(30);
       createLog(false, InternalRaftRequest.newBuilder().setLeaseGrant(grant).build());
-      new RecoveryMark(files, DIR).write(FLOOR, expiresLeases);
+      QuorumRecovery.request(files, DIR, FLOOR, expiresLeases);
       assertEquals(FLOOR + RecoveryRevision.BUMP, assertRecovered(open(_ -> {})));
       crash();
       LeaseStore leases = new LeaseStore(2);
@@ -239,7 +239,7 @@ class QuorumRecoveryTest {
     WalRecovery log = Wal.open(files, DIR.wal(), WAL, Long.MAX_VALUE);
     log.wal().close();
     assertEquals(entries, log.entries().size());
-    assertFalse(new RecoveryMark(files, DIR).exists());
+    assertFalse(MarkerFile.RECOVERING.exists(files, DIR));
   }
 
   @Test

@@ -110,13 +110,13 @@ class RefetchPromisesTest {
 
   /// @param logged term and vote of the old log; empty when it cannot tell
   private void refetch(HardState logged) throws Exception {
-    new RefetchMark(SELF, CLUSTER, logged, List.of()).write(dir.root());
+    new RefetchRequest.Contents(SELF, CLUSTER, logged, List.of()).write(files, dir);
     new Refetch(config, dir, files, walConfig, new Others()).run();
   }
 
   private HardState after(HardState logged) throws Exception {
     refetch(logged);
-    assertTrue(!RefetchMark.exists(dir.root()));
+    assertTrue(!MarkerFile.REFETCH.exists(dir));
     WalRecovery log = Wal.open(files, dir.wal(), walConfig, Long.MAX_VALUE);
     log.wal().close();
     assertEquals(new WalMetadata(SELF, CLUSTER), log.metadata());
@@ -167,7 +167,7 @@ class RefetchPromisesTest {
   }
 
   private void expectOldData() throws IOException {
-    assertTrue(RefetchMark.exists(dir.root()));
+    assertTrue(MarkerFile.REFETCH.exists(dir));
     assertEquals("old", Files.readString(dir.db()));
     assertTrue(Wal.exists(files, dir.wal()));
   }

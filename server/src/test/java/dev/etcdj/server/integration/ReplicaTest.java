@@ -33,7 +33,7 @@ import dev.etcdj.server.cluster.corruption.ReplicaDiffersException;
 import dev.etcdj.server.config.Feature;
 import dev.etcdj.server.config.ServerConfig;
 import dev.etcdj.server.durable.DataDir;
-import dev.etcdj.server.durable.RecoveryMark;
+import dev.etcdj.server.durable.QuorumRecovery;
 import dev.etcdj.server.durable.StartException;
 import dev.etcdj.server.embed.EtcdCluster;
 import dev.etcdj.server.embed.EtcdServer;
@@ -265,7 +265,7 @@ class ReplicaTest {
             .orElseThrow()
             .getPeerURLs(0);
     members.memberRemove(MemberRemoveRequest.newBuilder().setID(former).build());
-    new RecoveryMark(new RealFileStore(), new DataDir(folder.resolve("m1"))).write(0, false);
+    QuorumRecovery.request(new RealFileStore(), new DataDir(folder.resolve("m1")), 0, false);
     cluster.restart(1);
 
     // A member's ID depends on the second of its addition.

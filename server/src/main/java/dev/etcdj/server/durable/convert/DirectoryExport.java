@@ -20,7 +20,7 @@ import dev.etcdj.proto.check.StorageException;
 import dev.etcdj.raft.log.Entry;
 import dev.etcdj.server.config.StorageConfig;
 import dev.etcdj.server.durable.DataDir;
-import dev.etcdj.server.durable.RefetchMark;
+import dev.etcdj.server.durable.MarkerFile;
 import dev.etcdj.server.durable.StartException;
 import dev.etcdj.server.durable.StoreMap;
 import dev.etcdj.server.durable.snapshot.BackgroundSync;
@@ -98,7 +98,7 @@ public final class DirectoryExport {
   /// @throws StartException if the directory cannot be converted; the message says why
   /// @throws StorageException if it is in use or damaged, or the disk fails
   public void run() throws StartException {
-    if (RefetchMark.exists(dir.root())) {
+    if (MarkerFile.REFETCH.exists(dir)) {
       throw new StartException("the member is marked to refetch its data: start it first");
     }
     try {

@@ -19,7 +19,7 @@ import dev.etcdj.raft.log.Entry;
 import dev.etcdj.raft.log.EntryType;
 import dev.etcdj.server.config.ServerConfig;
 import dev.etcdj.server.durable.DataDir;
-import dev.etcdj.server.durable.RefetchMark;
+import dev.etcdj.server.durable.MarkerFile;
 import dev.etcdj.server.durable.StartException;
 import dev.etcdj.server.durable.snapshot.DemandingCommit;
 import dev.etcdj.server.durable.snapshot.SnapshotFiles;
@@ -52,7 +52,7 @@ record StoreRebuild(DataDir dir, long index, StorageVersion version, boolean dam
     return (Files.notExists(dir.db())
             || (Files.isRegularFile(dir.db()) && dir.db().toFile().length() == 0))
         && Wal.exists(FILES, dir.wal())
-        && !RefetchMark.exists(dir.root());
+        && !MarkerFile.REFETCH.exists(dir);
   }
 
   /// The index of the snapshot that a start would lack, or 0 if it can do without the lost store.

@@ -15,7 +15,7 @@ import dev.etcdj.server.backup.archive.TimelineClaim;
 import dev.etcdj.server.backup.upload.BackupHealth;
 import dev.etcdj.server.config.ServerConfig;
 import dev.etcdj.server.durable.InitialCluster;
-import dev.etcdj.server.durable.RecoveryMark;
+import dev.etcdj.server.durable.QuorumRecovery;
 import dev.etcdj.server.durable.StartException;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -173,7 +173,7 @@ final class Procedures {
   }
 
   private void continueAlone(Pod survivor) {
-    new RecoveryMark(survivor.volume.files, Volume.DIR).write(0);
+    QuorumRecovery.request(survivor.volume.files, Volume.DIR, 0, false);
     start(survivor);
     letTheOthersJoin(survivor);
   }

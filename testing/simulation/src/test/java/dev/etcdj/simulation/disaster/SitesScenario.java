@@ -6,7 +6,7 @@ import dev.etcdj.server.backup.archive.Backup;
 import dev.etcdj.server.backup.archive.BackupPoint;
 import dev.etcdj.server.backup.archive.TimelineClaim;
 import dev.etcdj.server.backup.upload.BackupHealth;
-import dev.etcdj.server.durable.RecoveryMark;
+import dev.etcdj.server.durable.QuorumRecovery;
 import java.util.List;
 import java.util.SplittableRandom;
 
@@ -140,7 +140,7 @@ final class SitesScenario {
     stop(old);
     others.forEach(pod -> old.time.after(random.nextLong(4 * SECOND), pod::start));
     old.runFor(random.nextLong(2 * SECOND));
-    new RecoveryMark(survivor.volume.files, Volume.DIR).write(0);
+    QuorumRecovery.request(survivor.volume.files, Volume.DIR, 0, false);
     survivor.start();
     old.await("a removed member keeps running", () -> isOut(others));
     old.await("the recovered member does not serve", survivor::serves);
