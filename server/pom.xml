@@ -198,6 +198,33 @@
       </plugin>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-jar-plugin</artifactId>
+        <executions>
+          <!-- The training of the startup cache has its own jar, so that a program that embeds a member does not get it. -->
+          <execution>
+            <id>default-jar</id>
+            <configuration>
+              <excludes>
+                <exclude>dev/etcdj/training/**</exclude>
+              </excludes>
+            </configuration>
+          </execution>
+          <execution>
+            <id>training</id>
+            <goals>
+              <goal>jar</goal>
+            </goals>
+            <configuration>
+              <classifier>training</classifier>
+              <includes>
+                <include>dev/etcdj/training/**</include>
+              </includes>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-dependency-plugin</artifactId>
         <executions>
           <!-- bin/etcd-j runs the member with what stands here. -->

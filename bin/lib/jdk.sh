@@ -118,6 +118,8 @@ take_classpath() {
   done
   [ -n "$own" ] || return 1
   list=$(<"$target/classpath.txt")
+  # The JVM accepts a startup cache only if the class path begins with that of its training.
+  [ "$1" != server ] || list+=:${own%.jar}-training.jar
   local IFS=:
   for entry in $list; do [ -e "$entry" ] || return 1; done
   classpath=$own:$list

@@ -45,6 +45,7 @@ class ArchitectureTest {
   private static final String[] EDGES = {
     "dev.etcdj.server.member",
     "dev.etcdj.server.main..",
+    "dev.etcdj.training..",
     "dev.etcdj.server.observability.logging..",
     "dev.etcdj.server.agent..",
     "dev.etcdj.client..",
@@ -63,6 +64,7 @@ class ArchitectureTest {
     "dev.etcdj.server.durable.convert..",
     "dev.etcdj.server.durable.snapshot..",
     "dev.etcdj.server.main..",
+    "dev.etcdj.training..",
     // The operator's files: settings and log lines.
     "dev.etcdj.server.config.flags..",
     "dev.etcdj.server.observability.logging..",
@@ -124,6 +126,16 @@ class ArchitectureTest {
           .should()
           .dependOnClassesThat()
           .resideInAnyPackage("dev.etcdj.client..", "dev.etcdj.etcdctl..", "dev.etcdj.etcdutl..");
+
+  /// The training is compiled with the server, but is not in its jar.
+  @ArchTest
+  static final ArchRule SERVER_KNOWS_NO_TRAINING =
+      noClasses()
+          .that()
+          .resideInAPackage("dev.etcdj.server..")
+          .should()
+          .dependOnClassesThat()
+          .resideInAPackage("dev.etcdj.training..");
 
   @ArchTest
   static final ArchRule EVERY_SERVER_CLASS_IS_IN_A_ROOM =

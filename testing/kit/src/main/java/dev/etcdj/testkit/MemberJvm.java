@@ -36,6 +36,9 @@ final class MemberJvm {
           "-Djnr.ffi.x86asm.enabled=false",
           "-Dio.netty.jfr.enabled=false");
 
+  private static final String MAIN = "dev.etcdj.server.main.Main";
+  private static final String TRAINING = "dev.etcdj.training.ServerAotTraining";
+
   /// Up to the main class.
   static final List<String> COMMAND = command();
 
@@ -43,14 +46,14 @@ final class MemberJvm {
 
   private static List<String> command() {
     Path cache = Path.of("target", "member.aot").toAbsolutePath();
-    return java(prepare(cache) ? "-XX:AOTCache=" + cache : "-Xshare:auto", "Main");
+    return java(prepare(cache) ? "-XX:AOTCache=" + cache : "-Xshare:auto", MAIN);
   }
 
   /// Test JVMs share the cache until a jar or an option changes. They may run at the same time.
   private static boolean prepare(Path cache) {
     Path keyFile = Path.of(cache + ".key");
     String key =
-        java("", "Main")
+        java("", MAIN)
             + " "
             + Runtime.version()
             + classPath().stream().map(entry -> new File(entry).lastModified()).toList();
@@ -74,7 +77,7 @@ final class MemberJvm {
   private static boolean train(Path cache) {
     try {
       Process training =
-          new ProcessBuilder(java("-XX:AOTCacheOutput=" + cache, "ServerAotTraining"))
+          new ProcessBuilder(java("-XX:AOTCacheOutput=" + cache, TRAINING))
               .redirectErrorStream(true)
               .redirectOutput(new File(cache + ".log"))
               .start();
@@ -89,7 +92,16 @@ final class MemberJvm {
     List<String> classPath =
         new ArrayList<>(List.of(System.getProperty("java.class.path").split(":")));
     classPath.removeIf(entry -> Path.of(entry).startsWith(Path.of("").toAbsolutePath()));
+    classPath.addAll(trainingJars(classPath));
     return classPath;
+  }
+
+  /// The jar of the training lies beside the server's, if the server is packaged.
+  private static List<String> trainingJars(List<String> classPath) {
+    return classPath.stream()
+        .filter(entry -> new File(entry).getName().matches("etcd-j-server-.*\\.jar"))
+        .map(server -> server.replaceFirst("\\.jar$", "-training.jar"))
+        .toList();
   }
 
   private static List<String> java(String cache, String main) {
@@ -99,7 +111,7 @@ final class MemberJvm {
     java.addAll(QUICK_START);
     java.addAll(List.of("-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-Xmx512m", "-ea"));
     java.addAll(List.of(cache, "-Xlog:disable", "-cp", String.join(":", classPath())));
-    java.add("dev.etcdj.server.main." + main);
+    java.add(main);
     return List.copyOf(java);
   }
 }

@@ -1,4 +1,4 @@
-package dev.etcdj.server.main;
+package dev.etcdj.training;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 

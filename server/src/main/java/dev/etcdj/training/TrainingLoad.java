@@ -1,4 +1,4 @@
-package dev.etcdj.server.main;
+package dev.etcdj.training;
 
 import com.google.common.util.concurrent.ListenableFuture;
 import com.google.common.util.concurrent.MoreExecutors;

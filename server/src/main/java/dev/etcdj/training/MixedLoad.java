@@ -1,4 +1,4 @@
-package dev.etcdj.server.main;
+package dev.etcdj.training;
 
 import com.google.protobuf.ByteString;
 import dev.etcdj.proto.etcdserverpb.AlarmRequest;

@@ -1,7 +1,8 @@
-package dev.etcdj.server.main;
+package dev.etcdj.training;
 
 import dev.etcdj.server.embed.EtcdCluster;
 import dev.etcdj.server.embed.EtcdServer;
+import dev.etcdj.server.main.Main;
 import dev.etcdj.server.transport.tls.SelfSigned;
 import java.io.IOException;
 import java.net.InetAddress;

@@ -1,4 +1,4 @@
-package dev.etcdj.server.main;
+package dev.etcdj.training;
 
 import dev.etcdj.server.config.ConfigException;
 import dev.etcdj.server.config.ServerConfig;
