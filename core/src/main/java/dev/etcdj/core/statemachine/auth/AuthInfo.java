@@ -1,10 +1,11 @@
 package dev.etcdj.core.statemachine.auth;
 
-/// Who asks, as far as permissions go. Travels with a call and in the header of its entry.
+/// The principal of a request, against which permissions are checked. The call carries it, and so
+/// does the header of the call's log entry.
 ///
-/// @param user name of the user, empty when there is none
-/// @param revision of the users and roles when the user was recognised; 0 without a user
+/// @param user the user name; empty if there is no user
+/// @param revision the auth revision at which the user was authenticated; 0 if there is no user
 public record AuthInfo(String user, long revision) {
-  /// Nobody: authentication is off, or the member itself asks.
+  /// No principal: authentication is disabled, or the member itself makes the request.
   public static final AuthInfo NONE = new AuthInfo("", 0);
 }

@@ -10,16 +10,16 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
-/// Users, roles, and whether they count, as the log has left them at one point (AUTH-1). Decides
-/// who may do what, [#refusal], for every way in and again at apply; nobody else does.
+/// The users, the roles and whether authentication is enabled, as of one log index (AUTH-1). All
+/// permission checks go through [#refusal], both when a request arrives and when it is applied.
 ///
-/// Immutable, but for the rights of users, which are put together when somebody first asks for
-/// them and kept as long as this state stands.
+/// Immutable, except for a cache: the merged permissions of a user are computed on first use and
+/// kept for the lifetime of this object.
 public final class AuthState {
-  /// Name of the user and of the role that may do everything.
+  /// The name of the root user, and of the role that has all permissions.
   public static final String ROOT = "root";
 
-  /// Of a cluster that never had users (AUTH-2).
+  /// The state of a new cluster, whose auth revision is 1 (AUTH-2).
   public static final AuthState INITIAL = new AuthState(false, 1, Map.of(), Map.of());
 
   private final boolean enabled;
@@ -28,7 +28,7 @@ public final class AuthState {
   private final Map<String, Role> roles;
   private final Map<String, UserRights> rights = new ConcurrentHashMap<>();
 
-  /// The maps are given away and must not be changed any more.
+  /// Takes ownership of the maps. The caller must not modify them afterwards.
   public AuthState(
       boolean enabled, long revision, Map<String, User> users, Map<String, Role> roles) {
     this.enabled = enabled;
@@ -37,58 +37,62 @@ public final class AuthState {
     this.roles = roles;
   }
 
-  /// Whether anybody is asked who he is.
+  /// Whether authentication is enabled.
   public boolean enabled() {
     return enabled;
   }
 
-  /// Grows with every change of users and roles.
+  /// The auth revision, which increases with every change to users or roles.
   public long revision() {
     return revision;
   }
 
-  /// All users by name. Read only.
+  /// All users by name. The caller must not modify the map.
   public Map<String, User> users() {
     return users;
   }
 
-  /// All roles by name. Read only.
+  /// All roles by name. The caller must not modify the map.
   public Map<String, Role> roles() {
     return roles;
   }
 
-  /// Who the member itself is when it proposes what needs permission (AUTH-45).
+  /// Returns the principal that this member uses for its own proposals: root, if authentication is
+  /// enabled (AUTH-45).
   public AuthInfo member() {
     return enabled ? new AuthInfo(ROOT, revision) : AuthInfo.NONE;
   }
 
-  /// Why `who` may not do what takes `needed`, or null when he may.
-  public @Nullable EtcdException refusal(AuthInfo who, Permission needed, LeaseKeys leases) {
-    RpcError refusal = enabled ? check(who, needed, leases) : null;
+  /// Returns the error for a `principal` that lacks the permission `needed`, or null if the request
+  /// is allowed.
+  public @Nullable EtcdException refusal(AuthInfo principal, Permission needed, LeaseKeys leases) {
+    RpcError refusal = enabled ? check(principal, needed, leases) : null;
     return refusal == null ? null : refusal.exception();
   }
 
-  private @Nullable RpcError check(AuthInfo who, Permission needed, LeaseKeys leases) {
+  private @Nullable RpcError check(AuthInfo principal, Permission needed, LeaseKeys leases) {
     return switch (needed) {
       case Permission.Nothing _ -> null;
-      // A certificate without a name is somebody too (AUTH-43).
-      case Permission.AnyUser _ -> who.revision() == 0 ? RpcError.USER_EMPTY : null;
-      case Permission.Root _ -> checkRoot(who);
-      case Permission.RootOrUser user -> who.user().equals(user.name()) ? null : checkRoot(who);
+      // A client certificate without a common name also counts as a user (AUTH-43).
+      case Permission.AnyUser _ -> principal.revision() == 0 ? RpcError.USER_EMPTY : null;
+      case Permission.Root _ -> checkRoot(principal);
+      case Permission.RootOrUser user ->
+          principal.user().equals(user.name()) ? null : checkRoot(principal);
       case Permission.RootOrHolder holder ->
-          holds(who.user(), holder.role()) ? null : checkRoot(who);
-      case Permission.Read read -> checkKeys(who, read.key(), read.end(), false);
-      case Permission.Write write -> checkKeys(who, write.key(), write.end(), true);
-      case Permission.ReadLease lease -> checkLease(who, lease.id(), leases, false);
-      case Permission.WriteLease lease -> checkLease(who, lease.id(), leases, true);
-      case Permission.ReadAllLeases _ -> checkAllLeases(who, leases);
-      case Permission.All all -> checkAll(who, all.parts(), leases);
+          holds(principal.user(), holder.role()) ? null : checkRoot(principal);
+      case Permission.Read read -> checkKeys(principal, read.key(), read.end(), false);
+      case Permission.Write write -> checkKeys(principal, write.key(), write.end(), true);
+      case Permission.ReadLease lease -> checkLease(principal, lease.id(), leases, false);
+      case Permission.WriteLease lease -> checkLease(principal, lease.id(), leases, true);
+      case Permission.ReadAllLeases _ -> checkAllLeases(principal, leases);
+      case Permission.All all -> checkAll(principal, all.parts(), leases);
     };
   }
 
-  private @Nullable RpcError checkAll(AuthInfo who, List<Permission> parts, LeaseKeys leases) {
+  private @Nullable RpcError checkAll(
+      AuthInfo principal, List<Permission> parts, LeaseKeys leases) {
     for (int i = 0; i < parts.size(); i++) {
-      RpcError refusal = check(who, parts.get(i), leases);
+      RpcError refusal = check(principal, parts.get(i), leases);
       if (refusal != null) {
         return refusal;
       }
@@ -96,16 +100,17 @@ public final class AuthState {
     return null;
   }
 
-  /// AUTH-36: whoever was recognised longer ago may still hold the role.
-  private @Nullable RpcError checkRoot(AuthInfo who) {
-    if (who.user().isEmpty()) {
+  /// Ignores the auth revision, so a caller that was authenticated at an older revision can still
+  /// pass (AUTH-36).
+  private @Nullable RpcError checkRoot(AuthInfo principal) {
+    if (principal.user().isEmpty()) {
       return RpcError.USER_EMPTY;
     }
-    UserRights his = rightsOf(who.user());
-    if (his == null) {
+    UserRights granted = rightsOf(principal.user());
+    if (granted == null) {
       return RpcError.USER_NOT_FOUND;
     }
-    return his.root() ? null : RpcError.PERMISSION_DENIED;
+    return granted.root() ? null : RpcError.PERMISSION_DENIED;
   }
 
   /// Whether the user exists and has the role.
@@ -114,26 +119,29 @@ public final class AuthState {
     return found != null && found.getRolesList().contains(role);
   }
 
-  /// AUTH-30.
+  /// Checks the permission for a key range. The order of the checks decides the error (AUTH-30).
   private @Nullable RpcError checkKeys(
-      AuthInfo who, ByteString key, ByteString end, boolean write) {
-    if (who.revision() == 0) {
+      AuthInfo principal, ByteString key, ByteString end, boolean write) {
+    if (principal.revision() == 0) {
       return RpcError.USER_EMPTY;
     }
-    if (who.revision() < revision) {
+    if (principal.revision() < revision) {
       return RpcError.AUTH_OLD_REVISION;
     }
-    UserRights his = rightsOf(who.user());
-    boolean may = his != null && (his.root() || (write ? his.write() : his.read()).cover(key, end));
-    return may ? null : RpcError.PERMISSION_DENIED;
+    UserRights granted = rightsOf(principal.user());
+    boolean allowed =
+        granted != null
+            && (granted.root() || (write ? granted.write() : granted.read()).cover(key, end));
+    return allowed ? null : RpcError.PERMISSION_DENIED;
   }
 
-  private @Nullable RpcError checkLease(AuthInfo who, long lease, LeaseKeys leases, boolean write) {
-    if (checkRoot(who) == null) {
+  private @Nullable RpcError checkLease(
+      AuthInfo principal, long lease, LeaseKeys leases, boolean write) {
+    if (checkRoot(principal) == null) {
       return null;
     }
     for (ByteString key : leases.keys(lease)) {
-      RpcError refusal = checkKeys(who, key, ByteString.EMPTY, write);
+      RpcError refusal = checkKeys(principal, key, ByteString.EMPTY, write);
       if (refusal != null) {
         return refusal;
       }
@@ -141,12 +149,12 @@ public final class AuthState {
     return null;
   }
 
-  private @Nullable RpcError checkAllLeases(AuthInfo who, LeaseKeys leases) {
-    if (checkRoot(who) == null) {
+  private @Nullable RpcError checkAllLeases(AuthInfo principal, LeaseKeys leases) {
+    if (checkRoot(principal) == null) {
       return null;
     }
     for (long lease : leases.ids()) {
-      RpcError refusal = checkLease(who, lease, leases, false);
+      RpcError refusal = checkLease(principal, lease, leases, false);
       if (refusal != null) {
         return refusal;
       }
@@ -155,12 +163,12 @@ public final class AuthState {
   }
 
   private @Nullable UserRights rightsOf(String name) {
-    UserRights known = rights.get(name);
-    if (known != null) {
-      return known;
+    UserRights cached = rights.get(name);
+    if (cached != null) {
+      return cached;
     }
     User user = users.get(name);
-    // Only for users that exist, so that there are no more rights than users.
+    // Only existing users are cached, so that unknown names cannot grow the cache.
     return user == null ? null : rights.computeIfAbsent(name, _ -> UserRights.of(user, roles));
   }
 }

@@ -6,14 +6,15 @@ import java.util.Comparator;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// The keys that somebody may read, or write, as intervals in ascending order of which no two
-/// overlap or touch (AUTH-31). So one binary search tells whether a request lies inside. Immutable.
+/// The keys that a user may read, or the keys that it may write. They are stored as sorted
+/// intervals that neither overlap nor touch (AUTH-31), so one binary search finds whether they
+/// cover a request. Immutable.
 final class GrantedKeys {
   private static final Comparator<ByteString> ORDER =
       ByteString.unsignedLexicographicalComparator();
   private static final ByteString ZERO = ByteString.copyFrom(new byte[1]);
 
-  /// From `begin` to before `end`; without `end` to the last key.
+  /// The keys from `begin` (inclusive) to `end` (exclusive). A null `end` means no upper bound.
   private record Interval(ByteString begin, @Nullable ByteString end) {}
 
   private final Interval[] intervals;
@@ -22,9 +23,10 @@ final class GrantedKeys {
     this.intervals = intervals.toArray(new Interval[0]);
   }
 
-  /// Puts grants together. One that holds no key counts for nothing: older members let such in.
+  /// Merges grants into intervals. It ignores a grant with an empty range, which older members
+  /// accepted.
   ///
-  /// @param grants each as key and range end, in any order
+  /// @param grants each has a key and a range end; they may be in any order
   static GrantedKeys of(List<dev.etcdj.proto.authpb.Permission> grants) {
     List<Interval> all = new ArrayList<>(grants.size());
     for (var grant : grants) {
@@ -46,8 +48,8 @@ final class GrantedKeys {
     return new GrantedKeys(merged);
   }
 
-  /// A single key is the interval up to the key right after it (AUTH-33), a lone zero byte as end
-  /// means no end (AUTH-32).
+  /// Converts a key and a range end to an interval. An empty range end selects only the key
+  /// (AUTH-33). A range end of one zero byte means no upper bound (AUTH-32).
   private static Interval interval(ByteString key, ByteString rangeEnd) {
     if (rangeEnd.isEmpty()) {
       return new Interval(key, key.concat(ZERO));
@@ -55,9 +57,10 @@ final class GrantedKeys {
     return new Interval(key, rangeEnd.equals(ZERO) ? null : rangeEnd);
   }
 
-  /// Whether a request for `key`, or up to `rangeEnd` when that is not empty, lies inside.
+  /// Whether the grants cover the range from `key` to `rangeEnd`, or only `key` if `rangeEnd` is
+  /// empty.
   boolean cover(ByteString key, ByteString rangeEnd) {
-    Interval interval = last(key);
+    Interval interval = floorInterval(key);
     if (interval == null) {
       return false;
     }
@@ -65,13 +68,14 @@ final class GrantedKeys {
     if (end == null) {
       return true;
     }
-    // Of an empty range its key decides (AUTH-34).
+    // An empty range needs permission for its start key (AUTH-34).
     return ORDER.compare(key, end) < 0
         && (rangeEnd.isEmpty() || (!rangeEnd.equals(ZERO) && ORDER.compare(rangeEnd, end) <= 0));
   }
 
-  /// The last interval that begins at or before `key`, the only one that can hold it.
-  private @Nullable Interval last(ByteString key) {
+  /// Returns the last interval that begins at or before `key`. No other interval can contain the
+  /// key.
+  private @Nullable Interval floorInterval(ByteString key) {
     int low = 0;
     int high = intervals.length;
     while (low < high) {

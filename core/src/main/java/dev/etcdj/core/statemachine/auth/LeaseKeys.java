@@ -3,11 +3,11 @@ package dev.etcdj.core.statemachine.auth;
 import com.google.protobuf.ByteString;
 import java.util.List;
 
-/// The keys on leases, for permissions that speak of them.
+/// Looks up the keys that are attached to leases, for permission checks.
 public interface LeaseKeys {
-  /// Keys on a lease; none when there is no such lease.
+  /// Returns the keys that are attached to `lease`, or an empty list if the lease does not exist.
   List<ByteString> keys(long lease);
 
-  /// All leases.
+  /// Returns the IDs of all leases.
   List<Long> ids();
 }

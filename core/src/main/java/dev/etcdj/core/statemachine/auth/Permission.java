@@ -3,15 +3,15 @@ package dev.etcdj.core.statemachine.auth;
 import com.google.protobuf.ByteString;
 import java.util.List;
 
-/// What somebody must be allowed to do before a request is served.
+/// The permission that a caller needs for a request.
 public sealed interface Permission {
-  /// Needs no user at all.
+  /// Requires no authentication.
   Permission NOTHING = new Nothing();
 
-  /// Needs a user, whoever it is.
+  /// Requires any authenticated user.
   Permission ANY_USER = new AnyUser();
 
-  /// Needs the role `root`.
+  /// Requires the role `root`.
   Permission ROOT = new Root();
 
   /// See [#NOTHING].
@@ -23,28 +23,28 @@ public sealed interface Permission {
   /// See [#ROOT].
   record Root() implements Permission {}
 
-  /// Needs the role `root`, or to be the user of that name.
+  /// Requires that the caller has the role `root` or is the user `name`.
   record RootOrUser(String name) implements Permission {}
 
-  /// Needs the role `root`, or to hold that role.
+  /// Requires that the caller has the role `root` or the role `role`.
   record RootOrHolder(String role) implements Permission {}
 
-  /// To read [key, end), or `key` alone when `end` is empty.
+  /// Requires read permission from `key` to `end` (exclusive), or only for `key` if `end` is empty.
   record Read(ByteString key, ByteString end) implements Permission {}
 
-  /// To write there.
+  /// Requires write permission for a range, which is given as in [Read].
   record Write(ByteString key, ByteString end) implements Permission {}
 
-  /// To read every key that is attached to a lease; whoever holds `root` may.
+  /// Requires the role `root`, or read permission for every key that is attached to the lease.
   record ReadLease(long id) implements Permission {}
 
-  /// To read every key that is attached to any lease; whoever holds `root` may.
+  /// Requires the role `root`, or read permission for every key that is attached to any lease.
   record ReadAllLeases() implements Permission {}
 
-  /// To write every key that is attached to a lease; whoever holds `root` may.
+  /// Requires the role `root`, or write permission for every key that is attached to the lease.
   record WriteLease(long id) implements Permission {}
 
-  /// All of them, checked in this order.
+  /// Requires all of `parts`, which are checked in list order.
   record All(List<Permission> parts) implements Permission {
     public All {
       parts = List.copyOf(parts);

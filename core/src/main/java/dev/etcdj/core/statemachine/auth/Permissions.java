@@ -8,17 +8,19 @@ import dev.etcdj.mvcc.txn.TxnOp;
 import java.util.ArrayList;
 import java.util.List;
 
-/// What the operations on keys need (AUTH-70..72). Service and apply ask the same functions, so
-/// that a request is judged alike when it comes in and when it is executed.
+/// Computes the permission that each key-value operation needs (AUTH-70..72). The services and the
+/// apply loop both use these methods, so a request gets the same check when it arrives and when it
+/// is applied.
 public final class Permissions {
   private Permissions() {}
 
-  /// Of a read.
+  /// Returns the permission for a range request.
   public static Permission of(RangeQuery query) {
     return new Permission.Read(query.key(), query.rangeEnd());
   }
 
-  /// Of a put: the keys of the lease that it names stand between the write and the read.
+  /// Returns the permission for a put. The checks are, in order: write access to the key, write
+  /// access to the keys of its lease, and read access for `prev_kv`.
   public static Permission of(TxnOp.Put put) {
     if (put.lease() == 0 && !put.prevKv()) {
       return new Permission.Write(put.key(), ByteString.EMPTY);
@@ -28,7 +30,7 @@ public final class Permissions {
     return new Permission.All(parts);
   }
 
-  /// Of a deletion by itself.
+  /// Returns the permission for a delete outside a transaction.
   public static Permission of(TxnOp.DeleteRange delete) {
     Permission write = new Permission.Write(delete.key(), delete.rangeEnd());
     return delete.prevKv()
@@ -36,7 +38,8 @@ public final class Permissions {
         : write;
   }
 
-  /// Of a transaction: of all compares and of both branches, whichever runs.
+  /// Returns the permission for a transaction. It covers all compares and both branches, although
+  /// only one branch runs.
   public static Permission of(Txn txn) {
     List<Permission> parts = new ArrayList<>();
     addTo(parts, txn);
@@ -57,7 +60,7 @@ public final class Permissions {
         case TxnOp.Range range -> parts.add(of(range.query()));
         case TxnOp.Put put -> addTo(parts, put);
         case TxnOp.DeleteRange delete -> {
-          // Inside a transaction the read comes first.
+          // Inside a transaction, the read permission is checked first (AUTH-72).
           if (delete.prevKv()) {
             parts.add(new Permission.Read(delete.key(), delete.rangeEnd()));
           }

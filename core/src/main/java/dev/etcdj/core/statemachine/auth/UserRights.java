@@ -7,14 +7,14 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 
-/// What the roles of one user add up to.
+/// The merged permissions of all roles of one user.
 ///
-/// @param root whether he holds the role `root`, which may do everything
-/// @param read keys that he may read
-/// @param write keys that he may write
+/// @param root whether the user has the role `root`, which has all permissions
+/// @param read the keys that the user may read
+/// @param write the keys that the user may write
 record UserRights(boolean root, GrantedKeys read, GrantedKeys write) {
 
-  /// Roles that are named but do not exist grant nothing (AUTH-35).
+  /// Merges the roles of `user`. A role that does not exist grants nothing (AUTH-35).
   static UserRights of(User user, Map<String, Role> roles) {
     List<dev.etcdj.proto.authpb.Permission> read = new ArrayList<>();
     List<dev.etcdj.proto.authpb.Permission> write = new ArrayList<>();

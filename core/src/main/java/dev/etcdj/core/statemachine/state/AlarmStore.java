@@ -11,18 +11,18 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 
-/// The alarms in force, pairs of member and kind, replicated and stored (MAINT-25). Changed by
-/// the apply loop, read by any thread.
+/// The active alarms. Each is a pair of a member ID and an alarm type, and is replicated and stored
+/// (MAINT-25). The apply loop changes them, and any thread may read them.
 public final class AlarmStore implements StatePart {
   private static final byte[] NO_VALUE = new byte[0];
 
   // Replaced as a whole by the apply loop, read by rpc threads.
   private volatile Set<AlarmMember> active = Set.of();
-  // What apply and every put look at; follow from `active`.
+  // Derived from `active`, because the apply loop and every put read them.
   private volatile boolean noSpace;
   private volatile boolean corrupt;
 
-  /// As in [StatePart] (KV-126).
+  /// Loads the stored alarms, at startup and after a snapshot install (KV-126).
   @Override
   public void load(ReadView view) {
     Set<AlarmMember> loaded = new LinkedHashSet<>();
@@ -43,30 +43,29 @@ public final class AlarmStore implements StatePart {
     active = alarms;
   }
 
-  /// Whether any member has NOSPACE.
+  /// Whether any member has a NOSPACE alarm.
   public boolean noSpace() {
     return noSpace;
   }
 
-  /// Whether any member has CORRUPT.
+  /// Whether any member has a CORRUPT alarm.
   public boolean corrupt() {
     return corrupt;
   }
 
-  /// Whether that member has that alarm.
   public boolean isActive(long memberId, AlarmType kind) {
     return active.contains(AlarmMember.newBuilder().setMemberID(memberId).setAlarm(kind).build());
   }
 
-  /// All alarms.
+  /// Returns all active alarms.
   public List<AlarmMember> all() {
     return List.copyOf(active);
   }
 
-  /// Executes an alarm request (MAINT-27..29, MAINT-33). Apply loop only.
+  /// Executes an alarm request (MAINT-27..29, MAINT-33). Runs on the apply loop.
   ///
-  /// @param action an unknown one does nothing; it is refused before it is proposed
-  /// @return the alarms to answer with
+  /// @param action an unknown action does nothing; the service refuses it before it is proposed
+  /// @return the alarms for the response
   public List<AlarmMember> apply(int action, long memberId, int kind, WriteBatch batch) {
     AlarmMember alarm = AlarmMember.newBuilder().setMemberID(memberId).setAlarmValue(kind).build();
     return switch (AlarmAction.forNumber(action)) {
@@ -85,10 +84,10 @@ public final class AlarmStore implements StatePart {
       return List.of();
     }
     if (!active.contains(alarm)) {
-      Set<AlarmMember> more = new LinkedHashSet<>(active);
-      more.add(alarm);
+      Set<AlarmMember> updated = new LinkedHashSet<>(active);
+      updated.add(alarm);
       batch.put(Bucket.ALARM, RowKeys.alarm(alarm), NO_VALUE);
-      set(more);
+      set(updated);
     }
     return List.of(alarm);
   }
@@ -97,10 +96,10 @@ public final class AlarmStore implements StatePart {
     if (!active.contains(alarm)) {
       return List.of();
     }
-    Set<AlarmMember> fewer = new LinkedHashSet<>(active);
-    fewer.remove(alarm);
+    Set<AlarmMember> updated = new LinkedHashSet<>(active);
+    updated.remove(alarm);
     batch.delete(Bucket.ALARM, RowKeys.alarm(alarm));
-    set(fewer);
+    set(updated);
     return List.of(alarm);
   }
 }

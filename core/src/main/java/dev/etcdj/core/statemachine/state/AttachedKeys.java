@@ -19,48 +19,51 @@ import java.util.concurrent.ConcurrentHashMap;
 ///
 /// Invariant: both sets hold the same pairs, and a key is in at most one pair.
 final class AttachedKeys {
-  /// Each entry is the key's length, the key and the lease ID. The length keeps a key from matching
-  /// the entries of longer keys.
+  /// Each entry consists of the key's length, the key and the lease ID. The length prevents a
+  /// prefix search for one key from matching longer keys.
   private final PackedSet byKey = new PackedSet();
 
-  /// Each entry is the lease ID and the key.
+  /// Each entry consists of the lease ID and the key.
   private final PackedSet byLease = new PackedSet();
 
   /// @param deletionBytes the heap that apply needs to delete the keys
-  private record Sums(long keys, long deletionBytes) {
-    static final Sums NONE = new Sums(0, 0);
+  private record Totals(long keys, long deletionBytes) {
+    static final Totals NONE = new Totals(0, 0);
   }
 
-  /// For each lease that has keys. [#withMostKeys] reads it while it changes.
-  private final Map<Long, Sums> sumsByLease = new ConcurrentHashMap<>();
+  /// The totals of each lease that has keys. The map is concurrent, because [#withMostKeys] reads
+  /// it without a lock.
+  private final Map<Long, Totals> totalsByLease = new ConcurrentHashMap<>();
 
   private long bytes;
 
-  /// The heap that all keys take.
+  /// The heap that all attached keys use.
   long bytes() {
     return bytes;
   }
 
   /// The heap that apply needs to delete the keys of `lease`.
   long deletionBytesOf(long lease) {
-    return sumsByLease.getOrDefault(lease, Sums.NONE).deletionBytes;
+    return totalsByLease.getOrDefault(lease, Totals.NONE).deletionBytes;
   }
 
   long countOf(long lease) {
-    return sumsByLease.getOrDefault(lease, Sums.NONE).keys;
+    return totalsByLease.getOrDefault(lease, Totals.NONE).keys;
   }
 
-  /// Returns the `limit` leases with the most keys, the largest first. Unlike the other methods,
-  /// any thread may call it at any time.
+  /// Returns the `limit` leases with the most keys, the largest first. Unlike the other methods, it
+  /// is thread-safe.
   List<Long> withMostKeys(int limit) {
-    Comparator<Map.Entry<Long, Sums>> fewerKeys =
+    Comparator<Map.Entry<Long, Totals>> fewerKeys =
         Comparator.comparingLong(lease -> lease.getValue().keys);
-    return sumsByLease.entrySet().stream().collect(Comparators.greatest(limit, fewerKeys)).stream()
+    return totalsByLease.entrySet().stream()
+        .collect(Comparators.greatest(limit, fewerKeys))
+        .stream()
         .map(Map.Entry::getKey)
         .toList();
   }
 
-  /// Returns the bytes with which all keys of `lease` begin. The lease must have a key.
+  /// Returns the longest common prefix of the keys of `lease`. The lease must have a key.
   ByteString commonPrefixOf(long lease) {
     // Entries are in unsigned order, in which -1 is the last ID.
     byte[] next = lease == -1 ? null : leaseEntry(lease + 1, ByteString.EMPTY);
@@ -70,19 +73,19 @@ final class AttachedKeys {
     return UnsafeByteOperations.unsafeWrap(first, Long.BYTES, end - Long.BYTES);
   }
 
-  /// @param sign 1 for a key that comes, -1 for one that goes
-  private void count(long lease, ByteString key, int sign) {
+  /// @param sign 1 when the key is attached, -1 when it is detached
+  private void updateTotals(long lease, ByteString key, int sign) {
     bytes += sign * LeaseStore.heapBytesOfKey(key.size());
-    Sums before = sumsByLease.getOrDefault(lease, Sums.NONE);
+    Totals before = totalsByLease.getOrDefault(lease, Totals.NONE);
     if (before.keys + sign == 0) {
-      sumsByLease.remove(lease);
+      totalsByLease.remove(lease);
     } else {
       long deletionBytes = before.deletionBytes + sign * KvStore.deletionHeapBytes(1, key.size());
-      sumsByLease.put(lease, new Sums(before.keys + sign, deletionBytes));
+      totalsByLease.put(lease, new Totals(before.keys + sign, deletionBytes));
     }
   }
 
-  /// Attaches `key` to `lease` and to no other; 0 detaches it.
+  /// Attaches `key` to `lease`, and detaches it from its previous lease. Lease 0 only detaches it.
   void attach(ByteString key, long lease) {
     long before = leaseOf(key);
     if (before == lease) {
@@ -91,12 +94,12 @@ final class AttachedKeys {
     if (before != 0) {
       byKey.remove(keyEntry(key, before));
       byLease.remove(leaseEntry(before, key));
-      count(before, key, -1);
+      updateTotals(before, key, -1);
     }
     if (lease != 0) {
       byKey.add(keyEntry(key, lease));
       byLease.add(leaseEntry(lease, key));
-      count(lease, key, 1);
+      updateTotals(lease, key, 1);
     }
   }
 
@@ -114,12 +117,12 @@ final class AttachedKeys {
   /// Detaches the keys of `lease`, and returns them in byte order.
   List<ByteString> detachAll(long lease) {
     List<ByteString> keys = wrap(byLease.removeAll(leaseEntry(lease, ByteString.EMPTY)));
-    // Removing the last entry of a block moves no bytes.
+    // Reverse order is faster, because removing the last entry of a block moves no bytes.
     for (ByteString key : keys.reversed()) {
       byKey.remove(keyEntry(key, lease));
       bytes -= LeaseStore.heapBytesOfKey(key.size());
     }
-    sumsByLease.remove(lease);
+    totalsByLease.remove(lease);
     return keys;
   }
 

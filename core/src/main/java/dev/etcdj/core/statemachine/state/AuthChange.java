@@ -16,8 +16,9 @@ import java.util.Set;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
-/// One command on users and roles: from the state before to the state after, with what has changed
-/// in between. Touches nothing itself, so a refusal, which is thrown, leaves nothing behind.
+/// Executes one auth command: computes the new [AuthState] from the old one, and records which
+/// users and roles changed. It modifies no shared state, so a refusal (an exception) leaves nothing
+/// to undo.
 final class AuthChange {
   /// Names are ordered by their bytes, which is the order of their code points.
   private static final Comparator<String> NAMES =
@@ -33,7 +34,7 @@ final class AuthChange {
   private final Set<String> changedUsers = new TreeSet<>();
   private final Set<String> changedRoles = new TreeSet<>();
 
-  // What the state after is made of; the maps are copies once something in them changes.
+  // The parts of the new state. Each map is copied before its first modification.
   private boolean enabled;
   private long revision;
   private Map<String, User> users;
@@ -41,12 +42,12 @@ final class AuthChange {
   private boolean usersCopied;
   private boolean rolesCopied;
 
-  // For the listener.
+  // The logins and logouts to report to the listener.
   private @Nullable String loggedOut;
   private boolean allLoggedOut;
   private ApplyResult.@Nullable LoggedIn loggedIn;
 
-  /// @param index of the entry, which makes tokens unique (AUTH-55)
+  /// @param index the entry's log index, which makes tokens unique (AUTH-55)
   AuthChange(AuthState before, long index, long kvRevision) {
     this.before = before;
     this.index = index;
@@ -57,7 +58,7 @@ final class AuthChange {
     this.roles = before.roles();
   }
 
-  /// The state after; the one before when nothing has changed.
+  /// Returns the new state, or the same object as before if nothing has changed.
   AuthState after() {
     boolean same = enabled == before.enabled() && revision == before.revision();
     return same ? before : new AuthState(enabled, revision, users, roles);
@@ -105,9 +106,9 @@ final class AuthChange {
     };
   }
 
-  // ---- the switch, and logins -------------------------------------------------------------------
+  // ---- enabling, disabling and logging in -------------------------------------------------------
 
-  /// AUTH-5: the role object `root` need not exist.
+  /// Requires a user `root` with the role `root`. The role itself need not exist (AUTH-5).
   private ApplyResult enable() {
     if (!enabled) {
       User root = users.get(AuthState.ROOT);
@@ -122,7 +123,7 @@ final class AuthChange {
     return done();
   }
 
-  /// AUTH-6.
+  /// Disables authentication, which invalidates all simple tokens (AUTH-6).
   private ApplyResult disable() {
     if (enabled) {
       enabled = false;
@@ -132,7 +133,7 @@ final class AuthChange {
     return done();
   }
 
-  /// AUTH-50: the proposing member has seen the password, but the user may have changed since.
+  /// The proposing member has verified the password, but the user may have changed since (AUTH-50).
   private ApplyResult authenticate(AuthCommand.Authenticate login) {
     if (!enabled) {
       throw RpcError.AUTH_NOT_ENABLED.exception();
@@ -161,44 +162,47 @@ final class AuthChange {
     User.Builder user =
         User.newBuilder()
             .setName(ByteString.copyFromUtf8(add.name()))
-            // Stored even when it says nothing.
+            // The options are stored even if they have the default value.
             .setOptions(UserAddOptions.newBuilder().setNoPassword(add.noPassword()));
     if (!add.noPassword()) {
-      user.setPassword(stored(add.passwordHash()));
+      user.setPassword(requireHash(add.passwordHash()));
     }
     return put(user.build());
   }
 
-  /// AUTH-14.
+  /// Deletes a user and invalidates its tokens. `root` cannot be deleted while authentication is
+  /// enabled (AUTH-14).
   private ApplyResult deleteUser(String name) {
     if (enabled && name.equals(AuthState.ROOT)) {
       throw RpcError.INVALID_AUTH_MGMT.exception();
     }
     var _ = user(name);
-    copyOfUsers().remove(name);
+    mutableUsers().remove(name);
     changedUsers.add(name);
     loggedOut = name;
     return changed();
   }
 
-  /// AUTH-15.
+  /// Changes a password and invalidates the user's tokens. A user that was created without a
+  /// password still has none (AUTH-15).
   private ApplyResult changePassword(AuthCommand.UserChangePassword change) {
     User user = user(change.name());
     loggedOut = change.name();
     return user.getOptions().getNoPassword()
         ? put(user)
-        : put(user.toBuilder().setPassword(stored(change.passwordHash())).build());
+        : put(user.toBuilder().setPassword(requireHash(change.passwordHash())).build());
   }
 
-  /// No member writes an entry without a hash; etcd has this answer for one.
-  private static ByteString stored(@Nullable ByteString passwordHash) {
+  /// No member proposes an entry without a hash. If there is one, this throws the same error as
+  /// etcd.
+  private static ByteString requireHash(@Nullable ByteString passwordHash) {
     if (passwordHash == null) {
       throw RpcError.NO_PASSWORD_USER.exception();
     }
     return passwordHash;
   }
 
-  /// AUTH-17.
+  /// The role must exist, unless it is `root`. Granting a role again changes nothing (AUTH-17).
   private ApplyResult grantRole(String name, String role) {
     User user = user(name);
     if (!role.equals(AuthState.ROOT) && !roles.containsKey(role)) {
@@ -213,7 +217,7 @@ final class AuthChange {
     return put(user.toBuilder().clearRoles().addAllRoles(all).build());
   }
 
-  /// AUTH-18.
+  /// The user `root` must keep the role `root` while authentication is enabled (AUTH-18).
   private ApplyResult revokeRole(String name, String role) {
     if (enabled && name.equals(AuthState.ROOT) && role.equals(AuthState.ROOT)) {
       throw RpcError.INVALID_AUTH_MGMT.exception();
@@ -226,8 +230,9 @@ final class AuthChange {
   }
 
   private static User without(User user, String role) {
-    List<String> left = user.getRolesList().stream().filter(held -> !held.equals(role)).toList();
-    return user.toBuilder().clearRoles().addAllRoles(left).build();
+    List<String> remaining =
+        user.getRolesList().stream().filter(held -> !held.equals(role)).toList();
+    return user.toBuilder().clearRoles().addAllRoles(remaining).build();
   }
 
   private User user(String name) {
@@ -240,12 +245,12 @@ final class AuthChange {
 
   private ApplyResult put(User user) {
     String name = user.getName().toStringUtf8();
-    copyOfUsers().put(name, user);
+    mutableUsers().put(name, user);
     changedUsers.add(name);
     return changed();
   }
 
-  private Map<String, User> copyOfUsers() {
+  private Map<String, User> mutableUsers() {
     if (!usersCopied) {
       users = new HashMap<>(users);
       usersCopied = true;
@@ -265,25 +270,26 @@ final class AuthChange {
     return put(Role.newBuilder().setName(ByteString.copyFromUtf8(name)).build());
   }
 
-  /// AUTH-21.
+  /// Deletes a role and revokes it from all users (AUTH-21).
   private ApplyResult deleteRole(String name) {
     if (enabled && name.equals(AuthState.ROOT)) {
       throw RpcError.INVALID_AUTH_MGMT.exception();
     }
     var _ = role(name);
-    copyOfRoles().remove(name);
+    mutableRoles().remove(name);
     changedRoles.add(name);
     for (User user : before.users().values()) {
       if (user.getRolesList().contains(name)) {
         String holder = user.getName().toStringUtf8();
-        copyOfUsers().put(holder, without(user, name));
+        mutableUsers().put(holder, without(user, name));
         changedUsers.add(holder);
       }
     }
     return changed();
   }
 
-  /// AUTH-24..26.
+  /// Adds a permission to a role, or replaces its type if the role has the same range
+  /// (AUTH-24..26).
   private ApplyResult grant(String name, @Nullable Permission permission) {
     if (permission == null) {
       throw RpcError.PERMISSION_NOT_GIVEN.exception();
@@ -315,17 +321,17 @@ final class AuthChange {
     return permission.getKey().equals(key) && permission.getRangeEnd().equals(rangeEnd);
   }
 
-  /// AUTH-27.
+  /// The request must name exactly the range that was granted (AUTH-27).
   private ApplyResult revoke(AuthCommand.RoleRevokePermission revoke) {
     Role role = role(revoke.role());
-    List<Permission> left =
+    List<Permission> remaining =
         role.getKeyPermissionList().stream()
             .filter(permission -> !isSame(permission, revoke.key(), revoke.rangeEnd()))
             .toList();
-    if (left.size() == role.getKeyPermissionCount()) {
+    if (remaining.size() == role.getKeyPermissionCount()) {
       throw RpcError.PERMISSION_NOT_GRANTED.exception();
     }
-    return put(role.toBuilder().clearKeyPermission().addAllKeyPermission(left).build());
+    return put(role.toBuilder().clearKeyPermission().addAllKeyPermission(remaining).build());
   }
 
   private Role role(String name) {
@@ -338,12 +344,12 @@ final class AuthChange {
 
   private ApplyResult put(Role role) {
     String name = role.getName().toStringUtf8();
-    copyOfRoles().put(name, role);
+    mutableRoles().put(name, role);
     changedRoles.add(name);
     return changed();
   }
 
-  private Map<String, Role> copyOfRoles() {
+  private Map<String, Role> mutableRoles() {
     if (!rolesCopied) {
       roles = new HashMap<>(roles);
       rolesCopied = true;
@@ -351,7 +357,7 @@ final class AuthChange {
     return roles;
   }
 
-  // ---- answers ----------------------------------------------------------------------------------
+  // ---- results ----------------------------------------------------------------------------------
 
   private ApplyResult changed() {
     revision++;
@@ -366,7 +372,7 @@ final class AuthChange {
     return new ApplyResult.Names(kvRevision, names);
   }
 
-  /// AUTH-22: the role `root` may do everything, whatever is stored.
+  /// The role `root` reports all permissions, regardless of what is stored (AUTH-22).
   private ApplyResult permissions(Role role) {
     List<Permission> permissions =
         role.getName().toStringUtf8().equals(AuthState.ROOT)

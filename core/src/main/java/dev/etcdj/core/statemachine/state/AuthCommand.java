@@ -4,30 +4,30 @@ import com.google.protobuf.ByteString;
 import dev.etcdj.proto.authpb.Permission;
 import org.jspecify.annotations.Nullable;
 
-/// What an entry asks of users and roles. Questions go through the log too, as in etcd, so that
-/// they are answered as of one point in it.
+/// A command that reads or changes users, roles or the authentication setting. As in etcd, reads
+/// also go through the log, so that each sees the state at one log index.
 public sealed interface AuthCommand {
-  /// Authentication is asked for from now on.
+  /// Enables authentication.
   record Enable() implements AuthCommand {}
 
-  /// It is no more.
+  /// Disables authentication.
   record Disable() implements AuthCommand {}
 
-  /// Asks whether it is.
+  /// Reads whether authentication is enabled.
   record Status() implements AuthCommand {}
 
-  /// Somebody has proved to the proposing member that he is `user`.
+  /// Logs in `user`, whose password the proposing member has verified.
   ///
-  /// @param tokenPrefix begins his token, empty when there is to be none
+  /// @param tokenPrefix the first part of the new token; empty if no token is to be created
   record Authenticate(String user, String tokenPrefix) implements AuthCommand {}
 
-  /// @param passwordHash text of bcrypt; null when the entry holds something else
+  /// @param passwordHash the bcrypt hash as text; null if the entry contains no valid hash
   record UserAdd(String name, @Nullable ByteString passwordHash, boolean noPassword)
       implements AuthCommand {}
 
   record UserDelete(String name) implements AuthCommand {}
 
-  /// @param passwordHash as for [UserAdd]
+  /// @param passwordHash see [UserAdd]
   record UserChangePassword(String name, @Nullable ByteString passwordHash)
       implements AuthCommand {}
 

@@ -1,7 +1,7 @@
 package dev.etcdj.core.statemachine.state;
 
-/// Is told what the log does to those who have logged in. On the apply loop, before readers can see
-/// that the entry is applied; must not block.
+/// Observes the logins and logouts that applied entries cause. Its methods run on the apply loop,
+/// before readers can see that the entry is applied, and must not block.
 public interface AuthListener {
   /// Does nothing.
   AuthListener NONE =
@@ -16,12 +16,13 @@ public interface AuthListener {
         public void allLoggedOut() {}
       };
 
-  /// `token` stands for `user` from now on.
+  /// Called when `token` becomes a valid token of `user`.
   void loggedIn(String user, String token);
 
-  /// The user is gone or has another password: no token stands for him any more.
+  /// Called when the user was deleted or its password was changed, which invalidates its tokens.
   void loggedOut(String user);
 
-  /// No token stands for anybody: authentication was switched off, or all users were replaced.
+  /// Called when all tokens become invalid, because authentication was disabled or all users were
+  /// reloaded from the store.
   void allLoggedOut();
 }

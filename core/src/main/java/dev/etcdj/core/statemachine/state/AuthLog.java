@@ -76,7 +76,7 @@ final class AuthLog {
     }
   }
 
-  /// etcd calls the role a user in this line.
+  /// The field `user-name` holds the role's name, as in etcd's log message.
   private static void grantedPermission(AuthCommand.RoleGrantPermission grant) {
     Permission permission = Objects.requireNonNull(grant.permission());
     LOG.atInfo()

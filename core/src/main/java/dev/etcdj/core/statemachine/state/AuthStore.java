@@ -17,8 +17,8 @@ import java.util.HashMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/// The users and roles in force, replicated and stored (AUTH-1). Changed by the apply loop, read by
-/// any thread: a reader takes the state as it is and keeps a consistent view of it.
+/// The current users and roles, which are replicated and stored (AUTH-1). The apply loop changes
+/// them. Any thread may read them, and gets an immutable, consistent [AuthState].
 public final class AuthStore implements StatePart {
   private static final byte[] ON = {1};
   private static final byte[] OFF = {0};
@@ -26,15 +26,14 @@ public final class AuthStore implements StatePart {
   // Replaced as a whole by the apply loop, read by rpc threads.
   private volatile AuthState current = AuthState.INITIAL;
 
-  /// Set while the member is put together, before the apply loop runs.
+  /// Set during startup, before the apply loop runs.
   private AuthListener listener = AuthListener.NONE;
 
-  /// Tells `changes` who logs in and out from now on. Before the apply loop runs.
-  public void listen(AuthListener changes) {
-    listener = changes;
+  /// Sets the listener for logins and logouts. Call this before the apply loop starts.
+  public void listen(AuthListener listener) {
+    this.listener = listener;
   }
 
-  /// What is in force now.
   public AuthState current() {
     return current;
   }
@@ -59,7 +58,7 @@ public final class AuthStore implements StatePart {
             revision == null ? AuthState.INITIAL.revision() : RowKeys.authRevision(revision),
             users,
             roles);
-    // The tokens of before are not in the store (AUTH-58).
+    // Tokens are not stored, so a reload invalidates them (AUTH-58).
     listener.allLoggedOut();
   }
 
@@ -71,11 +70,12 @@ public final class AuthStore implements StatePart {
     }
   }
 
-  /// Executes a command. Apply loop only.
+  /// Executes a command. Runs on the apply loop.
   ///
-  /// @param index of its entry
-  /// @param kvRevision for the header of the answer
-  /// @throws dev.etcdj.proto.status.EtcdException why it is refused; nothing has changed then
+  /// @param index the log index of the command's entry
+  /// @param kvRevision the revision for the response header
+  /// @throws dev.etcdj.proto.status.EtcdException if the command is refused; nothing has changed
+  ///     then
   ApplyResult apply(AuthCommand command, long index, long kvRevision, WriteBatch batch) {
     AuthChange change = new AuthChange(current, index, kvRevision);
     ApplyResult result = change.execute(command);

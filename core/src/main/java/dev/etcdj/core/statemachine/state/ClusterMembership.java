@@ -29,15 +29,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.slf4j.spi.LoggingEventBuilder;
 
-/// The member records, kept in buckets `members`, `members_removed` and `cluster`.
+/// The member records, which are stored in the buckets `members`, `members_removed` and `cluster`.
 ///
-/// One writer, the apply loop; readers take all records with one volatile read.
-/// Invariant: an id is never both a member and removed.
+/// Only the apply loop writes. A reader gets all records with one volatile read.
+/// Invariant: an ID is never both a member and removed.
 public final class ClusterMembership implements Membership, StatePart {
   private static final Logger LOG = LoggerFactory.getLogger(ClusterMembership.class);
   private static final byte[] CLUSTER_VERSION = utf8("clusterVersion");
 
-  /// @param list the members once more, because every linearizable read asks for it
+  /// @param list the values of `members`, cached because every linearizable read needs them
   private record Records(
       NavigableMap<Long, Member> members,
       List<Member> list,
@@ -56,17 +56,18 @@ public final class ClusterMembership implements Membership, StatePart {
   // Written by the apply loop, read by any thread.
   private volatile Records records;
 
-  /// As the records say. Every request asks.
+  /// Whether this member is a learner. It is cached from `records`, because every request reads it.
   private volatile boolean learner;
 
   // Set before any other thread runs.
   private boolean wantsReplica;
 
-  /// Knows of nobody until it is loaded.
+  /// Creates a membership that is empty until [#load] is called.
   ///
-  /// @param fallbackMaxLearners the limit for an entry that carries none. Its proposer was etcd or
-  ///     a release before 0.5.0, which leave the check to each member's own flag (CLUS-72).
-  /// @param directory told of every member that comes, changes its URLs or goes
+  /// @param fallbackMaxLearners the learner limit for an entry that carries none. Such an entry
+  ///     comes from etcd or a release before 0.5.0, in which each member checks its own flag
+  ///     (CLUS-72).
+  /// @param directory is notified when a member is added, changes its URLs or is removed
   public ClusterMembership(
       long self, long clusterId, int fallbackMaxLearners, PeerDirectory directory) {
     this.self = self;
@@ -76,12 +77,13 @@ public final class ClusterMembership implements Membership, StatePart {
     this.records = new Records(new TreeMap<>(Long::compareUnsigned), Set.of(), null);
   }
 
-  /// Makes this member a replica for as long as it is no voter. No entry is applied differently.
+  /// Makes this member act as a replica while it is not a voter. This does not affect how entries
+  /// are applied.
   public void serveAsReplica() {
     wantsReplica = true;
   }
 
-  /// As in [StatePart] (RAFT-155).
+  /// Loads the stored records, and notifies the peer directory of them (RAFT-155).
   @Override
   public void load(ReadView view) {
     Records before = records;
@@ -94,23 +96,23 @@ public final class ClusterMembership implements Membership, StatePart {
     records.members.forEach((id, member) -> directory.memberAt(id, member.peerUrls()));
   }
 
-  /// The members that `view` shows, ascending by id.
+  /// Returns the members that are stored in `view`, in ascending order of ID.
   public static List<Member> members(ReadView view) {
     return read(view).list;
   }
 
-  /// The present records as a [V2Store].
+  /// Returns the current records, encoded as a [V2Store].
   public byte[] v2Store() {
-    Records now = records;
-    return V2Store.encode(now.list, now.removed, now.clusterVersion);
+    Records current = records;
+    return V2Store.encode(current.list, current.removed, current.clusterVersion);
   }
 
-  /// Whether `view` shows that `id` was removed for good.
+  /// Whether `view` records that the member `id` was removed. A removal is permanent.
   public static boolean isRemoved(long id, ReadView view) {
     return view.get(Bucket.MEMBERS_REMOVED, utf8(MemberIds.hex(id))) != null;
   }
 
-  /// Makes `batch` replace the records that `view` shows by those of a new cluster.
+  /// Adds writes to `batch` that replace the records in `view` with the members of a new cluster.
   public static void replaceAll(ReadView view, Collection<Member> members, WriteBatch batch) {
     for (Bucket bucket : List.of(Bucket.MEMBERS, Bucket.MEMBERS_REMOVED)) {
       view.scan(
@@ -128,7 +130,7 @@ public final class ClusterMembership implements Membership, StatePart {
     Meta.putConfState(batch, StoredJson.confState(confState(members)));
   }
 
-  /// The configuration that the records describe (RAFT-126).
+  /// Returns the Raft configuration that consists of `members` (RAFT-126).
   public static ConfState confState(Collection<Member> members) {
     return new ConfState(
         members.stream().filter(m -> !m.learner()).map(Member::id).toList(),
@@ -163,7 +165,8 @@ public final class ClusterMembership implements Membership, StatePart {
     return learner;
   }
 
-  /// A member that joins replays the log before it finds itself in the records.
+  /// Also true while this member is not in the records, because a joining member replays the log
+  /// before it reaches the entry that added it.
   @Override
   public boolean isReplica() {
     return wantsReplica && (learner || member(self) == null);
@@ -184,14 +187,15 @@ public final class ClusterMembership implements Membership, StatePart {
     return records.clusterVersion;
   }
 
-  /// What came of a committed change.
+  /// The result of a committed configuration change.
   ///
-  /// @param effective the change to put into force in raft: the given one, or one that does nothing
-  ///     when it is refused (RAFT-125)
-  /// @param refusal null when the change was made
+  /// @param effective the change that Raft must apply: the original one, or a no-op if it was
+  ///     refused (RAFT-125)
+  /// @param refusal null if the change was made
   public record Applied(ConfChange effective, @Nullable EtcdException refusal) {}
 
-  /// Applies a committed change to the member records, writing to `batch`. Apply loop only.
+  /// Applies a committed change to the member records, and writes them to `batch`. Runs on the
+  /// apply loop.
   public Applied apply(ConfChange change, WriteBatch batch) {
     ConfChange.Single single = change.changes().getFirst();
     MemberJson.Context context =
@@ -201,7 +205,7 @@ public final class ClusterMembership implements Membership, StatePart {
             : MemberJson.decodeContext(change.context().unsafeArray());
     RpcError refusal = refusal(single, context);
     if (refusal != null) {
-      return new Applied(nothing(change), refusal.exception());
+      return new Applied(noOp(change), refusal.exception());
     }
     switch (single.kind()) {
       case ADD_NODE, ADD_LEARNER_NODE -> {
@@ -213,9 +217,9 @@ public final class ClusterMembership implements Membership, StatePart {
             batch);
         String id = MemberIds.hex(single.nodeId());
         if (context.promote()) {
-          changeLine().addKeyValue("promoted-member-id", id).log("promote member");
+          changeLogEvent().addKeyValue("promoted-member-id", id).log("promote member");
         } else {
-          changeLine()
+          changeLogEvent()
               .addKeyValue("added-peer-id", id)
               .addKeyValue("added-peer-peer-urls", context.member().peerUrls())
               .addKeyValue("added-peer-is-learner", context.member().learner())
@@ -233,7 +237,7 @@ public final class ClusterMembership implements Membership, StatePart {
                   known.clientUrls(),
                   known.learner()),
               batch);
-          changeLine()
+          changeLogEvent()
               .addKeyValue("updated-remote-peer-id", MemberIds.hex(known.id()))
               .addKeyValue("updated-remote-peer-urls", context.member().peerUrls())
               .addKeyValue("updated-remote-peer-is-learner", known.learner())
@@ -243,7 +247,7 @@ public final class ClusterMembership implements Membership, StatePart {
       case REMOVE_NODE -> {
         Member known = records.members.get(single.nodeId());
         remove(single.nodeId(), batch);
-        changeLine()
+        changeLogEvent()
             .addKeyValue("removed-remote-peer-id", MemberIds.hex(single.nodeId()))
             .addKeyValue("removed-remote-peer-urls", known == null ? List.of() : known.peerUrls())
             .log("removed member");
@@ -252,14 +256,15 @@ public final class ClusterMembership implements Membership, StatePart {
     return new Applied(change, null);
   }
 
-  private LoggingEventBuilder changeLine() {
+  private LoggingEventBuilder changeLogEvent() {
     return LOG.atInfo()
         .addKeyValue("cluster-id", MemberIds.hex(clusterId))
         .addKeyValue("local-member-id", MemberIds.hex(self));
   }
 
-  /// The change that [#apply] gave is in force in raft. Only now is a removed member left alone:
-  /// what raft had for it before tells it that the removal is committed. Apply loop only.
+  /// Called on the apply loop after Raft has applied the change that [#apply] returned. A removed
+  /// member is disconnected only at this point, because Raft's earlier messages to it report that
+  /// its removal is committed.
   void inForce(ConfChange effective) {
     for (ConfChange.Single single : effective.changes()) {
       if (single.kind() == ConfChange.Kind.REMOVE_NODE && single.nodeId() != 0) {
@@ -268,7 +273,7 @@ public final class ClusterMembership implements Membership, StatePart {
     }
   }
 
-  /// CLUS-70. Null when the change may be made.
+  /// Validates a change against the current records (CLUS-70). Returns null if it is allowed.
   private @Nullable RpcError refusal(ConfChange.Single single, MemberJson.Context context) {
     long id = single.nodeId();
     if (records.removed.contains(id)) {
@@ -293,7 +298,7 @@ public final class ClusterMembership implements Membership, StatePart {
             ? RpcError.TOO_MANY_LEARNERS
             : null;
       }
-      // Two removals may both have been proposed while two voters were left.
+      // Two removals may both have been proposed while the cluster still had two voters.
       case REMOVE_NODE ->
           known == null
               ? RpcError.MEMBER_NOT_FOUND
@@ -321,11 +326,11 @@ public final class ClusterMembership implements Membership, StatePart {
     return records.members.values().stream().filter(Member::learner).count();
   }
 
-  private static ConfChange nothing(ConfChange change) {
+  private static ConfChange noOp(ConfChange change) {
     return ConfChange.single(change.changes().getFirst().kind(), 0, change.id(), Bytes.EMPTY);
   }
 
-  /// Sets name and client URLs of a member that has started (RAFT-160). Apply loop only.
+  /// Sets the name and client URLs of a member that has started (RAFT-160). Runs on the apply loop.
   public void apply(ClusterMemberAttrSetRequest request, WriteBatch batch) {
     Member known = records.members.get(request.getMemberID());
     if (known == null) {
@@ -341,7 +346,7 @@ public final class ClusterMembership implements Membership, StatePart {
         batch);
   }
 
-  /// Sets the cluster version. Apply loop only.
+  /// Sets the cluster version. Runs on the apply loop.
   public void apply(ClusterVersionSetRequest request, WriteBatch batch) {
     batch.put(Bucket.CLUSTER, CLUSTER_VERSION, utf8(request.getVer()));
     LOG.atInfo()
@@ -372,8 +377,8 @@ public final class ClusterMembership implements Membership, StatePart {
     replace(new Records(members, removed, records.clusterVersion));
   }
 
-  private void replace(Records now) {
-    records = now;
+  private void replace(Records updated) {
+    records = updated;
     learner = Membership.super.isLearner();
   }
 

@@ -8,18 +8,18 @@ import dev.etcdj.proto.membershippb.DowngradeInfoSetRequest;
 import dev.etcdj.proto.status.EtcdException;
 import java.util.List;
 
-/// What a normal entry asks of the state machine.
+/// The decoded request of a normal log entry, which the state machine executes.
 public sealed interface Command {
-  /// One put.
+  /// Puts one key.
   record Put(TxnOp.Put op) implements Command {}
 
-  /// One deletion.
+  /// Deletes a key or a range of keys.
   record DeleteRange(TxnOp.DeleteRange op) implements Command {}
 
   /// @param cost bytes counted against the quota; 0 when neither branch puts anything (KV-121)
   record Txn(dev.etcdj.mvcc.txn.Txn txn, long cost) implements Command {}
 
-  /// A read that went through the log; members of old wrote such entries.
+  /// A read that went through the log. Only old versions of etcd wrote such entries.
   record Range(dev.etcdj.mvcc.txn.RangeQuery query) implements Command {}
 
   /// Sets the compacted revision.
@@ -32,30 +32,32 @@ public sealed interface Command {
     }
   }
 
-  /// Ends a lease and its keys.
+  /// Revokes a lease and deletes its keys.
   record LeaseRevoke(long id) implements Command {}
 
-  /// @param leases id and remaining TTL of each, the rest is not set
+  /// @param leases only the ID and the remaining TTL of each lease are set
   record LeaseCheckpoint(List<Lease> leases) implements Command {}
 
-  /// Wire numbers as they came: unknown kinds can be stored (MAINT-33).
+  /// Lists, activates or deactivates alarms. `action` and `kind` are raw protobuf enum numbers,
+  /// because an alarm of an unknown type can be stored (MAINT-33).
   record Alarm(int action, long memberId, int kind) implements Command {}
 
-  /// A member publishes itself.
+  /// Publishes a member's name and client URLs.
   record MemberAttributes(ClusterMemberAttrSetRequest request) implements Command {}
 
-  /// The cluster version is decided.
+  /// Sets the cluster version.
   record ClusterVersion(ClusterVersionSetRequest request) implements Command {}
 
-  /// A downgrade job begins or ends.
+  /// Starts or ends a downgrade.
   record Downgrade(DowngradeInfoSetRequest request) implements Command {}
 
-  /// Asks for, or changes, users and roles.
+  /// Reads or changes users and roles.
   record Auth(AuthCommand request) implements Command {}
 
   /// Has no effect on any member.
   record Nothing() implements Command {}
 
-  /// Cannot be done and is refused alike everywhere: nothing that passes validation becomes one.
+  /// A malformed request, which every member refuses with the same error. A request that passed
+  /// validation never decodes to this.
   record Invalid(EtcdException why) implements Command {}
 }

@@ -3,9 +3,9 @@ package dev.etcdj.core.statemachine.state;
 import dev.etcdj.core.statemachine.auth.Permission;
 import dev.etcdj.core.statemachine.auth.Permissions;
 
-/// What apply asks for before it executes a command (KV-23, AUTH-44): users and roles may have
-/// changed since it was proposed. Members of etcd ask for the same and no more; a difference would
-/// make members differ.
+/// Computes the permission that is checked when a command is applied (KV-23, AUTH-44). That check
+/// is needed because users and roles may have changed since the proposal. It must be exactly the
+/// same as in etcd, or the members of a mixed cluster would diverge.
 final class CommandPermissions {
   private CommandPermissions() {}
 
@@ -30,7 +30,8 @@ final class CommandPermissions {
     };
   }
 
-  /// AUTH-60.
+  /// Only root may read or change users and roles, but a user may read its own record and roles
+  /// (AUTH-60).
   private static Permission of(AuthCommand command) {
     return switch (command) {
       case AuthCommand.Status _, AuthCommand.Authenticate _ -> Permission.NOTHING;

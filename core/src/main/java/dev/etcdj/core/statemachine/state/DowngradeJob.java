@@ -10,8 +10,8 @@ import dev.etcdj.proto.membershippb.DowngradeInfoSetRequest;
 import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 
-/// Whether the cluster is on its way to an older version, and to which (CLUS-142). Changed by the
-/// apply loop, read by any thread.
+/// Records whether the cluster is being downgraded, and to which version (CLUS-142). The apply loop
+/// changes it, and any thread may read it.
 public final class DowngradeJob implements StatePart {
   /// Written by the apply loop, read by any thread.
   private volatile @Nullable String target;
@@ -28,12 +28,12 @@ public final class DowngradeJob implements StatePart {
     return job.get("enabled").getAsBoolean() ? job.get("target-version").getAsString() : null;
   }
 
-  /// The version to go to, such as `3.6.0`; null while there is no job.
+  /// The target version, such as `3.6.0`; null if no downgrade is in progress.
   public @Nullable String target() {
     return target;
   }
 
-  /// Begins or ends it. Apply loop only.
+  /// Starts or ends the downgrade. Runs on the apply loop.
   void apply(DowngradeInfoSetRequest request, WriteBatch batch) {
     batch.put(Bucket.CLUSTER, RowKeys.downgrade(), StoredJson.downgrade(request));
     target = request.getEnabled() ? request.getVer() : null;

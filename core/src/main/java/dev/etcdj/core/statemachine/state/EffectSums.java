@@ -6,17 +6,19 @@ import dev.etcdj.proto.check.OwnedBy;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
-/// What entries really changed, as numbers that members can compare: the sum of a hash of each
-/// entry's effects, up to each index.
+/// Running checksums of the rows that applied entries wrote (their write sets). Members compare
+/// them to detect divergence. The sum at an index adds up the write-set hashes of the entries up to
+/// it.
 ///
-/// A sum by itself says nothing, because a member begins to add when it starts, or when a snapshot
-/// replaces its store. The difference between the sums at two indexes stands for the entries
-/// between them, and is the same on every member that has applied them.
+/// A single sum cannot be compared, because each member starts from 0 at startup and after a
+/// snapshot install. The difference between the sums at two indexes covers exactly the entries
+/// between them, and is the same on every member that has applied those entries.
 ///
-/// Kept are the sums at the last 65 536 indexes, and before these at 16 384 multiples of 1024.
+/// The sums are retained for the last 65 536 indexes, and for the last 16 384 multiples of 1024.
 @OwnedBy("apply-loop")
 public final class EffectSums {
-  /// Which effects are hashed, and how. Members with different numbers cannot be compared.
+  /// The version of the checksum, which defines what is hashed and how. Members with different
+  /// versions cannot compare their sums.
   public static final int FORMAT = 2;
 
   static final int RECENT = 1 << 16;
@@ -27,52 +29,53 @@ public final class EffectSums {
   private final long[] recent = new long[RECENT];
   private final long[] distant = new long[DISTANT];
   private final EntryHash entry = new EntryHash();
-  private long base;
-  private long last;
+  private long baseIndex;
+  private long lastIndex;
 
-  /// Forgets everything: the store holds the effects of the entries up to `index`, however it came
-  /// by them.
+  /// Discards all sums and starts from 0 at `index`, the last entry that the store contains.
   public void restart(long index) {
-    base = index;
-    last = index;
-    keep(0);
+    baseIndex = index;
+    lastIndex = index;
+    storeSum(0);
   }
 
-  /// Adds what the entry `index` changed.
+  /// Adds the write set of the entry at `index`.
   ///
-  /// @param effects without the place in the log, which members write at different times
-  public void add(long index, WriteBatch effects) {
-    if (index != last + 1) {
+  /// @param writeSet must not include the consistent index and the term, because members write
+  ///     those at different times
+  public void add(long index, WriteBatch writeSet) {
+    if (index != lastIndex + 1) {
       restart(index);
       return;
     }
-    long sum = sumAt(last);
-    last = index;
-    keep(effects.size() == 0 ? sum : sum + entry.of(index, effects));
+    long sum = sumAt(lastIndex);
+    lastIndex = index;
+    storeSum(writeSet.size() == 0 ? sum : sum + entry.of(index, writeSet));
   }
 
-  private void keep(long sum) {
-    recent[(int) (last % RECENT)] = sum;
-    if (last % STRIDE == 0) {
-      distant[(int) (last / STRIDE % DISTANT)] = sum;
+  private void storeSum(long sum) {
+    recent[(int) (lastIndex % RECENT)] = sum;
+    if (lastIndex % STRIDE == 0) {
+      distant[(int) (lastIndex / STRIDE % DISTANT)] = sum;
     }
   }
 
-  /// Index of the last entry that was added.
+  /// The index of the last entry that was added.
   public long last() {
-    return last;
+    return lastIndex;
   }
 
-  /// Whether the sum at `index` is known.
+  /// Whether the sum at `index` is retained.
   public boolean knows(long index) {
-    if (index < base || index > last) {
+    if (index < baseIndex || index > lastIndex) {
       return false;
     }
-    return last - index < RECENT
-        || (index % STRIDE == 0 && last / STRIDE - index / STRIDE < DISTANT);
+    return lastIndex - index < RECENT
+        || (index % STRIDE == 0 && lastIndex / STRIDE - index / STRIDE < DISTANT);
   }
 
-  /// The greatest known index up to `index`, or else the lowest that there is.
+  /// Returns the greatest index at or below `index` whose sum is retained. If there is none, it
+  /// returns the lowest retained index.
   public long knownUpTo(long index) {
     if (knows(index)) {
       return index;
@@ -81,41 +84,42 @@ public final class EffectSums {
     if (knows(multiple)) {
       return multiple;
     }
-    long lowest = Math.max(base, last - RECENT + 1);
-    long oldest = Math.max(0, last / STRIDE - DISTANT + 1) * STRIDE;
-    long first = (Math.max(base, oldest) + STRIDE - 1) / STRIDE * STRIDE;
+    long lowest = Math.max(baseIndex, lastIndex - RECENT + 1);
+    long oldest = Math.max(0, lastIndex / STRIDE - DISTANT + 1) * STRIDE;
+    long first = (Math.max(baseIndex, oldest) + STRIDE - 1) / STRIDE * STRIDE;
     return Math.min(lowest, first);
   }
 
-  /// The sum at `index`, which must be known.
+  /// Returns the sum at `index`, which must be retained.
   public long sumAt(long index) {
-    return last - index < RECENT
+    return lastIndex - index < RECENT
         ? recent[(int) (index % RECENT)]
         : distant[(int) (index / STRIDE % DISTANT)];
   }
 
-  /// One entry's hash.
+  /// Hashes the write set of one entry.
   private static final class EntryHash implements WriteBatch.Changes {
-    private final CRC32C bytes = new CRC32C();
+    private final CRC32C crc = new CRC32C();
     private long hash;
 
-    long of(long index, WriteBatch effects) {
+    long of(long index, WriteBatch writeSet) {
       hash = index * PRIME;
-      effects.forEach(this);
+      writeSet.forEach(this);
       return hash ^ hash >>> 32;
     }
 
     @Override
     public void change(Bucket bucket, byte[] key, byte @Nullable [] value) {
-      bytes.reset();
-      bytes.update(key);
-      // Two kinds of rows may differ. An older member raises a lease's TTL to its own minimum. A
-      // member that finds the others by DNS makes their names up until they tell them (CLUS-41).
+      crc.reset();
+      crc.update(key);
+      // The values of lease and member rows are skipped, because they may differ between members.
+      // An older member raises a lease's TTL to its own minimum. A member that uses DNS discovery
+      // gives the others placeholder names until they publish their own (CLUS-41).
       if (value != null && bucket != Bucket.LEASE && bucket != Bucket.MEMBERS) {
-        bytes.update(value);
+        crc.update(value);
       }
       long kind = (long) (value == null ? -1 - bucket.ordinal() : bucket.ordinal()) << 32;
-      hash = (hash ^ bytes.getValue() ^ kind) * PRIME;
+      hash = (hash ^ crc.getValue() ^ kind) * PRIME;
       hash ^= hash >>> 29;
     }
   }

@@ -23,15 +23,15 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/// Changes the state by one entry, in one write batch that also moves the consistent index
-/// (RAFT-121). A refusal leaves nothing behind but the index. Reads no clock, randomness or
-/// configuration, so that every member does the same.
+/// Executes the command of one entry, in one write batch that also advances the consistent index
+/// (RAFT-121). A refused command changes only that index. This class reads no clock, randomness or
+/// configuration, so that every member gets the same result.
 @OwnedBy("apply-loop")
 public final class Executor {
   private final ReplicatedState state;
-  // Term in the backend's `meta` bucket; 0 when it may be anything, as after a snapshot.
+  // The term that was last written to the `meta` bucket; 0 if unknown, such as after a snapshot.
   private long stampedTerm;
-  private final EffectSums effects = new EffectSums();
+  private final EffectSums checksums = new EffectSums();
 
   /// The size of the entry that is executed next.
   private long entryBytes;
@@ -40,14 +40,14 @@ public final class Executor {
     this.state = state;
   }
 
-  /// Tells the size of the entry that is executed next; see [WriteBatch#setEntryBytes].
+  /// Sets the size of the entry that is executed next; see [WriteBatch#setEntryBytes].
   public void nextEntryBytes(long bytes) {
     entryBytes = bytes;
   }
 
-  /// @param who asks, as the header of the entry says
-  public ApplyResult execute(Command command, AuthInfo who, long index, long term) {
-    EtcdException refusal = refusal(command, who);
+  /// @param principal the user in the entry's header, whose permissions are checked
+  public ApplyResult execute(Command command, AuthInfo principal, long index, long term) {
+    EtcdException refusal = refusal(command, principal);
     if (refusal != null) {
       return refused(refusal, index, term);
     }
@@ -79,9 +79,10 @@ public final class Executor {
     };
   }
 
-  /// CORRUPT, then NOSPACE, then permission (KV-23, KV-123, KV-125).
-  private @Nullable EtcdException refusal(Command command, AuthInfo who) {
-    if (state.alarms().corrupt() && stopsWhenCorrupt(command)) {
+  /// Checks the CORRUPT alarm, the NOSPACE alarm and the permissions, in this order (KV-23, KV-123,
+  /// KV-125). Returns null if the command may run.
+  private @Nullable EtcdException refusal(Command command, AuthInfo principal) {
+    if (state.alarms().corrupt() && isRefusedWhenCorrupt(command)) {
       return RpcError.CORRUPT.exception();
     }
     if (state.alarms().noSpace() && cost(command) > 0) {
@@ -89,13 +90,13 @@ public final class Executor {
     }
     AuthState auth = state.auth().current();
     return auth.enabled()
-        ? auth.refusal(who, CommandPermissions.of(command), state.leases())
+        ? auth.refusal(principal, CommandPermissions.of(command), state.leases())
         : null;
   }
 
-  private static boolean stopsWhenCorrupt(Command command) {
+  private static boolean isRefusedWhenCorrupt(Command command) {
     return switch (command) {
-      // A transaction that is replicated writes, or holds others (KV-94, KV-96).
+      // Every replicated transaction contains a write or a nested transaction (KV-94, KV-96).
       case Command.Put _,
           Command.Txn _,
           Command.DeleteRange _,
@@ -116,7 +117,7 @@ public final class Executor {
     };
   }
 
-  /// Bytes counted against the quota (KV-121).
+  /// Returns the bytes that `command` counts against the quota (KV-121).
   public static long cost(Command command) {
     return switch (command) {
       case Command.Put put -> RequestCost.of(put.op());
@@ -154,7 +155,8 @@ public final class Executor {
     return outcome;
   }
 
-  /// Not RESOURCE_EXHAUSTED, which clients take for a refusal that they may retry.
+  /// Uses the code INTERNAL, because clients treat RESOURCE_EXHAUSTED as a refusal that is safe to
+  /// retry.
   private static ApplyResult resultTooLarge(long revision) {
     return new ApplyResult.Refused(
         new EtcdException(
@@ -173,7 +175,7 @@ public final class Executor {
     }
   }
 
-  /// Changes parts other than the keys.
+  /// Runs an operation that needs only a write batch, and no write transaction on the keys.
   private ApplyResult change(Function<WriteBatch, ApplyResult> operation, long index, long term) {
     WriteBatch batch = state.backend().begin();
     ApplyResult result;
@@ -261,14 +263,15 @@ public final class Executor {
 
   // ---- configuration changes --------------------------------------------------------------------
 
-  /// A change between the members' records and raft's consent.
+  /// A change that is applied to the member records, but not yet in Raft.
   private record PendingChange(WriteBatch batch, ClusterMembership.Applied applied) {}
 
   private @Nullable PendingChange pendingChange;
 
-  /// Applies a committed change to the members. The entry ends with [#finishConfChange].
+  /// Applies a committed change to the member records. The caller must then apply it in Raft and
+  /// call [#finishConfChange].
   ///
-  /// @return the change to put into force in raft
+  /// @return the change that Raft must apply
   public ConfChange beginConfChange(ConfChange change) {
     WriteBatch batch = state.backend().begin();
     ClusterMembership.Applied applied = state.membership().apply(change, batch);
@@ -276,15 +279,16 @@ public final class Executor {
     return applied.effective();
   }
 
-  /// The change that [#beginConfChange] gave is in force.
-  public ApplyResult finishConfChange(ConfState inForce, long index, long term) {
+  /// Publishes the entry's write batch, after Raft has applied the change that [#beginConfChange]
+  /// returned.
+  public ApplyResult finishConfChange(ConfState confState, long index, long term) {
     PendingChange done = pendingChange;
     if (done == null) {
       throw new InvariantViolation("no configuration change is pending");
     }
     pendingChange = null;
     stamp(done.batch(), index, term);
-    Meta.putConfState(done.batch(), StoredJson.confState(inForce));
+    Meta.putConfState(done.batch(), StoredJson.confState(confState));
     done.batch().publish();
     state.membership().inForce(done.applied().effective());
     EtcdException refusal = done.applied().refusal();
@@ -293,16 +297,16 @@ public final class Executor {
         : new ApplyResult.Members(state.membership().members());
   }
 
-  // ---- the place in the log ---------------------------------------------------------------------
+  // ---- the consistent index ---------------------------------------------------------------------
 
-  private ApplyResult refused(EtcdException why, long index, long term) {
+  private ApplyResult refused(EtcdException cause, long index, long term) {
     moveIndex(index, term);
-    return new ApplyResult.Refused(why);
+    return new ApplyResult.Refused(cause);
   }
 
-  /// Adds the entry's place to the batch that holds its effects.
+  /// Adds the entry's write set to the checksums, then writes its index and term to the same batch.
   private void stamp(WriteBatch batch, long index, long term) {
-    effects.add(index, batch);
+    checksums.add(index, batch);
     batch.setEntryBytes(entryBytes);
     entryBytes = 0;
     if (term == stampedTerm) {
@@ -313,20 +317,20 @@ public final class Executor {
     }
   }
 
-  /// Goes on from what the backend holds now.
+  /// Continues from the backend's current contents, at startup or after a snapshot install.
   ///
-  /// @param index of the last entry whose effects it holds
+  /// @param index the index of the last entry that the backend contains
   public void resume(long index) {
     stampedTerm = 0;
-    effects.restart(index);
+    checksums.restart(index);
   }
 
-  /// What the entries have changed since then.
+  /// The write-set checksums of the entries that were executed since [#resume].
   public EffectSums effects() {
-    return effects;
+    return checksums;
   }
 
-  /// For entries without effects.
+  /// Advances the consistent index for an entry that writes nothing else.
   public void moveIndex(long index, long term) {
     WriteBatch batch = state.backend().begin();
     stamp(batch, index, term);

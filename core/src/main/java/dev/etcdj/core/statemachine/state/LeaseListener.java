@@ -1,7 +1,7 @@
 package dev.etcdj.core.statemachine.state;
 
-/// Is told what the log does to leases. On the apply loop, before readers can see that the entry is
-/// applied; must not block.
+/// Observes the changes that applied entries make to leases. Its methods run on the apply loop,
+/// before readers can see that the entry is applied, and must not block.
 public interface LeaseListener {
   /// Does nothing.
   LeaseListener NONE =
@@ -19,15 +19,15 @@ public interface LeaseListener {
         public void replaced() {}
       };
 
-  /// A lease was made.
+  /// Called when a lease was granted.
   void granted(LeaseRecord lease);
 
-  /// The remaining TTL of a lease was set or reset.
+  /// Called when a checkpoint has set or cleared the remaining TTL of a lease.
   void checkpointed(LeaseRecord lease);
 
-  /// A lease is gone.
+  /// Called when a lease was revoked.
   void removed(long id);
 
-  /// All leases were replaced by others.
+  /// Called when all leases were reloaded from the store.
   void replaced();
 }

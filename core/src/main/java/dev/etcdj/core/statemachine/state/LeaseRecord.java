@@ -1,16 +1,19 @@
 package dev.etcdj.core.statemachine.state;
 
-/// One lease as the log has made it: the same on every member.
+/// One lease. Its ID and TTLs are replicated; the grant index and the times are local to this
+/// member.
 public final class LeaseRecord {
   private static final long UNKNOWN = Long.MIN_VALUE;
 
   private final long id;
   private final long ttlSeconds;
-  // Written by the apply loop, read by whoever renews it.
+  // Written by the apply loop, read by the thread that renews the lease.
   private volatile long remainingTtlSeconds;
-  // Written by the apply loop, read by whoever receives the previous leader's remaining times.
+  // Written by the apply loop, read by the thread that receives the previous leader's remaining
+  // TTLs.
   private volatile long grantIndex = Long.MAX_VALUE;
-  // When this member applied the grant and the last checkpoint. Not stored; apply loop only.
+  // When this member applied the grant and the last checkpoint. These times are not stored, and
+  // only the apply loop uses them.
   private long grantNanos = UNKNOWN;
   private long checkpointNanos = UNKNOWN;
 
@@ -24,23 +27,23 @@ public final class LeaseRecord {
     return id;
   }
 
-  /// Whole seconds, as raised to the minimum (LEASE-13).
+  /// The granted TTL, after it was raised to the minimum TTL (LEASE-13).
   public long ttlSeconds() {
     return ttlSeconds;
   }
 
-  /// What was left of it at the last checkpoint, 0 without one (LEASE-82).
+  /// The remaining TTL at the last checkpoint; 0 if there is no checkpoint (LEASE-82).
   public long remainingTtlSeconds() {
     return remainingTtlSeconds;
   }
 
-  /// The index of the entry that granted the lease, or a later one. It tells a lease from an
-  /// earlier one with the same ID. It is not stored, and may differ between members.
+  /// The index of the entry that granted the lease, or a later index. It distinguishes this lease
+  /// from an earlier one with the same ID. It is not stored, and may differ between members.
   public long grantIndex() {
     return grantIndex;
   }
 
-  /// Records that the lease was granted at `index` or before. Apply loop only.
+  /// Records that the lease was granted at or before `index`. Runs on the apply loop.
   public void grantedBy(long index) {
     grantIndex = index;
   }
@@ -69,7 +72,7 @@ public final class LeaseRecord {
     remainingTtlSeconds = remainingSeconds;
   }
 
-  /// The checkpointed remaining TTL, or else the full TTL.
+  /// Returns the remaining TTL of the last checkpoint, or the full TTL if there is no checkpoint.
   public long inheritedSeconds() {
     long remaining = remainingTtlSeconds;
     return remaining > 0 ? remaining : ttlSeconds;

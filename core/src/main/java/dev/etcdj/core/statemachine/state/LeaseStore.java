@@ -17,17 +17,16 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/// The leases of the cluster and the keys on them. It knows nothing of time: when a lease expires
-/// is decided by the leader alone (`Lessor`), which then proposes to
-/// revoke it.
+/// The leases of the cluster and their attached keys. This class does not track time: only the
+/// leader decides when a lease expires (`Lessor`), and then proposes to revoke it.
 ///
-/// Thread-safe: changed by the apply loop, read by any thread. Its lock is a leaf: nothing is
-/// called while it is held.
+/// Thread-safe: the apply loop changes it, and any thread may read it. Its lock is last in the lock
+/// order, because no other component is called while it is held.
 public final class LeaseStore implements LeaseAttachments, LeaseKeys, StatePart {
-  /// Longest TTL (LEASE-12).
+  /// The maximum TTL (LEASE-12).
   public static final long MAX_TTL_SECONDS = 9_000_000_000L;
 
-  /// The heap that a lease takes on the leader, which also keeps its deadline.
+  /// The heap that a lease uses on the leader, which also tracks its deadline.
   public static final int HEAP_BYTES_PER_LEASE = 320;
 
   private final long minTtlSeconds;
@@ -45,33 +44,33 @@ public final class LeaseStore implements LeaseAttachments, LeaseKeys, StatePart 
   @GuardedBy("this")
   private boolean deletingKeys;
 
-  /// Set while the member is put together, before the apply loop runs.
+  /// Set during startup, before the apply loop runs.
   private LeaseListener listener = LeaseListener.NONE;
 
-  /// @param minTtlSeconds this member's shortest TTL, to which it raises the grants that it
-  ///     proposes and those whose proposer has not decided the TTL (LEASE-13)
+  /// @param minTtlSeconds this member's minimum TTL. It applies to the grants that this member
+  ///     proposes, and to those whose proposer applied no minimum (LEASE-13).
   public LeaseStore(long minTtlSeconds) {
     this.minTtlSeconds = minTtlSeconds;
   }
 
-  /// The minimum that goes with an election timeout: one and a half of it, in whole seconds,
-  /// rounded up (LIM-60).
+  /// Returns the minimum TTL for an election timeout: 1.5 times the timeout, rounded up to whole
+  /// seconds (LIM-60).
   public static long minTtlSeconds(long electionMillis) {
     return (electionMillis * 3 / 2 + 999) / 1_000;
   }
 
-  /// This member's shortest TTL. Any thread.
+  /// This member's minimum TTL.
   public long minTtlSeconds() {
     return minTtlSeconds;
   }
 
-  /// Tells `changes` of every change from now on. Before the apply loop runs.
-  public void listen(LeaseListener changes) {
-    listener = changes;
+  /// Sets the listener for changes to leases. Call this before the apply loop starts.
+  public void listen(LeaseListener listener) {
+    this.listener = listener;
   }
 
-  /// As in [StatePart] (LEASE-95). Keys are attached by whoever opens the key-value store over the
-  /// same contents.
+  /// Loads the stored leases without their keys (LEASE-95). The key-value store attaches the keys
+  /// when it is opened on the same data.
   @Override
   public void load(ReadView view) {
     Map<Long, LeaseRecord> loaded = new HashMap<>();
@@ -92,7 +91,7 @@ public final class LeaseStore implements LeaseAttachments, LeaseKeys, StatePart 
       leases.clear();
       leases.putAll(loaded);
       attached = new AttachedKeys();
-      recount();
+      updateHeapBytes();
     }
     listener.replaced();
   }
@@ -105,16 +104,16 @@ public final class LeaseStore implements LeaseAttachments, LeaseKeys, StatePart 
     }
   }
 
-  // ---- changed by apply -------------------------------------------------------------------------
+  // ---- updates by the apply loop ----------------------------------------------------------------
 
   @Override
   public synchronized void attach(ByteString key, long lease) {
     attached.attach(key, lease != 0 && exists(lease) ? lease : 0);
-    recount();
+    updateHeapBytes();
   }
 
   @GuardedBy("this")
-  private void recount() {
+  private void updateHeapBytes() {
     heapBytes = (long) leases.size() * HEAP_BYTES_PER_LEASE + attached.bytes();
   }
 
@@ -123,16 +122,18 @@ public final class LeaseStore implements LeaseAttachments, LeaseKeys, StatePart 
     return attached.leaseOf(key);
   }
 
-  /// As [#grantDecided], for an entry of etcd or of a release before 0.5.0. They propose the TTL
-  /// that the client asked for, and rely on each member to raise it to its own minimum.
+  /// Like [#grantDecided], but first raises the TTL to this member's minimum. It is for entries
+  /// from etcd or a release before 0.5.0, which contain the TTL that the client requested.
   public long grant(long id, long ttlSeconds, WriteBatch batch) {
     return grantDecided(id, Math.max(ttlSeconds, minTtlSeconds), batch);
   }
 
-  /// Makes a lease and writes its record. Apply loop only.
+  /// Creates a lease with the TTL that the proposer decided, and writes its record. Runs on the
+  /// apply loop.
   ///
-  /// @return its TTL in seconds; at least 1, because 0 tells a client that the lease is gone
-  /// @throws dev.etcdj.proto.status.EtcdException LEASE_TTL_TOO_LARGE, LEASE_EXIST
+  /// @return the TTL in seconds; at least 1, because a client reads 0 as an expired lease
+  /// @throws dev.etcdj.proto.status.EtcdException LEASE_TTL_TOO_LARGE, LEASE_EXIST, or
+  ///     LEASE_NOT_FOUND for the ID 0
   long grantDecided(long id, long ttlSeconds, WriteBatch batch) {
     if (ttlSeconds > MAX_TTL_SECONDS) {
       throw RpcError.LEASE_TTL_TOO_LARGE.exception();
@@ -142,51 +143,51 @@ public final class LeaseStore implements LeaseAttachments, LeaseKeys, StatePart 
       if (id == 0 || leases.putIfAbsent(id, lease) != null) {
         throw id == 0 ? RpcError.LEASE_NOT_FOUND.exception() : RpcError.LEASE_EXIST.exception();
       }
-      recount();
+      updateHeapBytes();
     }
     writeRecord(lease, batch);
     listener.granted(lease);
     return lease.ttlSeconds();
   }
 
-  /// Takes all keys off a lease. Apply loop only.
+  /// Detaches all keys from a lease. Runs on the apply loop.
   ///
-  /// @return them in byte order, the order their deletion takes (LEASE-32), or null when there is
-  ///     no such lease
+  /// @return the keys in byte order, in which they must be deleted (LEASE-32), or null if the lease
+  ///     does not exist
   public synchronized @Nullable List<ByteString> detachKeys(long id) {
     if (!exists(id)) {
       return null;
     }
     List<ByteString> keys = attached.detachAll(id);
     deletingKeys = !keys.isEmpty();
-    recount();
+    updateHeapBytes();
     return keys;
   }
 
-  /// Records that the deletion of the keys from [#detachKeys] is committed. Apply loop only.
+  /// Records that the deletion of the keys from [#detachKeys] is committed. Runs on the apply loop.
   public synchronized void keysDeleted() {
     deletingKeys = false;
   }
 
-  /// Whether reads may still see the keys of a lease that is being revoked. Any thread.
+  /// Whether reads may still see the keys of a lease that is being revoked.
   public synchronized boolean isDeletingKeys() {
     return deletingKeys;
   }
 
-  /// Removes the record of a lease, in the batch that deletes its keys (LEASE-33), and forgets it.
-  /// Apply loop only.
+  /// Removes a lease from memory, and deletes its record in the batch that deletes its keys
+  /// (LEASE-33). Runs on the apply loop.
   public void remove(long id, WriteBatch batch) {
     synchronized (this) {
       if (leases.remove(id) == null) {
         return;
       }
-      recount();
+      updateHeapBytes();
     }
     batch.delete(Bucket.LEASE, RowKeys.lease(id));
     listener.removed(id);
   }
 
-  /// Sets the remaining TTL; an unknown lease is ignored (LEASE-82). Apply loop only.
+  /// Sets the remaining TTL. An unknown lease is ignored (LEASE-82). Runs on the apply loop.
   public void checkpoint(long id, long remainingTtlSeconds, WriteBatch batch) {
     LeaseRecord lease;
     synchronized (this) {
@@ -209,26 +210,27 @@ public final class LeaseStore implements LeaseAttachments, LeaseKeys, StatePart 
     batch.put(Bucket.LEASE, RowKeys.lease(lease.id()), record.toByteArray());
   }
 
-  // ---- readings ---------------------------------------------------------------------------------
+  // ---- queries ----------------------------------------------------------------------------------
 
   @Override
   public synchronized boolean exists(long lease) {
     return leases.containsKey(lease);
   }
 
-  /// Keys on a lease in byte order; none when there is no such lease. Any thread.
+  /// Returns the keys of a lease in byte order, or an empty list if the lease does not exist.
   @Override
   public synchronized List<ByteString> keys(long id) {
     return attached.keysOf(id);
   }
 
-  /// A lease that has keys.
+  /// A summary of a lease that has keys.
   ///
-  /// @param commonPrefix the bytes with which all its keys begin
+  /// @param keys the number of attached keys
+  /// @param commonPrefix the longest common prefix of those keys
   public record Holding(long ttlSeconds, long keys, ByteString commonPrefix) {}
 
-  /// The IDs of the `limit` leases with the most keys, the largest first. It visits all leases, and
-  /// does not hold the lock meanwhile. Any thread.
+  /// Returns the IDs of the `limit` leases with the most keys, the largest first. It scans all
+  /// leases without holding the lock.
   public List<Long> withMostKeys(int limit) {
     AttachedKeys current;
     synchronized (this) {
@@ -237,7 +239,7 @@ public final class LeaseStore implements LeaseAttachments, LeaseKeys, StatePart 
     return current.withMostKeys(limit);
   }
 
-  /// Null if there is no such lease, or it has no keys. Any thread.
+  /// Returns the summary of a lease, or null if the lease does not exist or has no keys.
   public synchronized @Nullable Holding holding(long id) {
     LeaseRecord lease = leases.get(id);
     long keys = attached.countOf(id);
@@ -246,34 +248,35 @@ public final class LeaseStore implements LeaseAttachments, LeaseKeys, StatePart 
         : new Holding(lease.ttlSeconds(), keys, attached.commonPrefixOf(id));
   }
 
-  /// All leases in no order. Any thread.
+  /// Returns all leases, in no particular order.
   public synchronized List<LeaseRecord> all() {
     return List.copyOf(leases.values());
   }
 
-  /// All ids in no order. Any thread.
+  /// Returns the IDs of all leases, in no particular order.
   @Override
   public synchronized List<Long> ids() {
     return List.copyOf(leases.keySet());
   }
 
-  /// The heap that a key of this length takes while it is on a lease.
+  /// Returns the heap that a key of this length uses while it is attached to a lease.
   public static long heapBytesOfKey(int keyBytes) {
-    // A long key has a block of its own in each set, and is that block's bound too.
+    // `AttachedKeys` stores each key in two sets. In each set, a long key fills its own block and
+    // is copied again as that block's lower bound.
     return (keyBytes < 1 << 10 ? 2L : 4L) * keyBytes + 40;
   }
 
-  /// The heap that all leases and their keys take. Any thread, without a lock.
+  /// The heap that all leases and their keys use. Reading it takes no lock.
   public long heapBytes() {
     return heapBytes;
   }
 
-  /// The heap that apply needs to delete the keys of one lease. Any thread.
+  /// Returns the heap that the apply loop needs to delete the keys of one lease.
   public synchronized long deletionHeapBytes(long id) {
     return attached.deletionBytesOf(id);
   }
 
-  /// Leases there are, for metrics.
+  /// The number of leases.
   public synchronized int count() {
     return leases.size();
   }

@@ -8,11 +8,11 @@ import java.util.Objects;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/// A sorted set of byte strings, stored side by side in blocks. The garbage collector sees five
+/// A sorted set of byte strings, stored contiguously in blocks. The garbage collector sees five
 /// objects for each block and none for an entry. Not thread-safe.
 ///
-/// Invariant: a block holds the entries from its lower bound to the next block's. The first block
-/// has the empty bound, and is the only one that may be empty.
+/// Invariant: a block holds the entries from its lower bound up to the next block's lower bound.
+/// The first block's bound is the empty string, and only that block may be empty.
 final class PackedSet {
   /// A larger block is split, because an insertion moves half of its bytes on average.
   private static final int MAX_BLOCK_BYTES = 4 << 10;
@@ -87,7 +87,7 @@ final class PackedSet {
 
   /// Returns the greatest entry that is below `bound`, or null if there is none.
   ///
-  /// @param bound null for the greatest of all
+  /// @param bound null to get the greatest entry of the set
   byte @Nullable [] lower(byte @Nullable [] bound) {
     var below = bound == null ? blocks : blocks.headMap(bound, false);
     for (Block block : below.descendingMap().values()) {

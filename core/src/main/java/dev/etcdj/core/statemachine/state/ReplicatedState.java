@@ -6,11 +6,11 @@ import dev.etcdj.mvcc.backend.ReadView;
 import java.util.List;
 import java.util.function.Supplier;
 
-/// All that the log changes: the keys and the parts beside them. A restart, a simulation and the
-/// install of a snapshot load it in one place, [#load].
+/// All state that log entries change: the keys, and each [StatePart]. A restart, a simulation and a
+/// snapshot install all load it with the same code.
 ///
-/// A snapshot install replaces the key-value store under the feet of everybody else, so it is asked
-/// for at each use and not kept. The other parts are reloaded in place.
+/// A snapshot install replaces the key-value store while other threads use it, so callers must call
+/// [#kv] for each use and must not keep the result. The other parts are reloaded in place.
 public final class ReplicatedState {
   private final Backend backend;
   private final LeaseStore leases;
@@ -23,9 +23,9 @@ public final class ReplicatedState {
   // Replaced by the apply loop, read by rpc threads.
   private volatile KvStore kv;
 
-  /// Loads what `backend` holds.
+  /// Loads the state from `backend`.
   ///
-  /// @param openKv opens the key-value store over `backend`, with `leases` to attach its keys to
+  /// @param openKv opens the key-value store on `backend`, and attaches its keys to `leases`
   public ReplicatedState(
       Backend backend,
       LeaseStore leases,
@@ -41,10 +41,10 @@ public final class ReplicatedState {
     this.kv = loadAll();
   }
 
-  /// Puts in force what the backend holds now, after a snapshot has replaced its contents. Apply
-  /// loop only.
+  /// Reloads the state after a snapshot has replaced the backend's contents. The previous key-value
+  /// store must already be closed. Runs on the apply loop.
   ///
-  /// @return the key-value store; the one before it must be closed already
+  /// @return the new key-value store
   public KvStore load() {
     KvStore loaded = loadAll();
     kv = loaded;
@@ -57,7 +57,7 @@ public final class ReplicatedState {
         part.load(view);
       }
     }
-    // Last, because it attaches its keys to the leases.
+    // The key-value store is opened last, because it attaches its keys to the loaded leases.
     return openKv.get();
   }
 
@@ -65,7 +65,7 @@ public final class ReplicatedState {
     return kv;
   }
 
-  /// The current revision, whichever store is in force when it is asked for. Any thread.
+  /// The revision of the current key-value store, also after a snapshot install. Thread-safe.
   public long revision() {
     return kv.revision();
   }

@@ -4,27 +4,26 @@ import dev.etcdj.mvcc.txn.Txn;
 import dev.etcdj.mvcc.txn.TxnOp;
 import java.util.List;
 
-/// Bytes that a request counts against the quota (KV-121).
+/// Computes the bytes that a request counts against the quota (KV-121).
 public final class RequestCost {
-  /// Of a lease.
+  /// The cost of a lease grant.
   public static final long LEASE_BYTES = 64;
 
-  /// Of each put besides key and value.
+  /// The cost of each put in addition to its key and value.
   private static final long PUT_OVERHEAD_BYTES = 256;
 
   private RequestCost() {}
 
-  /// Of a put with a key and a value of these lengths.
+  /// Returns the cost of a put with a key and a value of these lengths.
   public static long ofPut(int keyBytes, int valueBytes) {
     return PUT_OVERHEAD_BYTES + keyBytes + valueBytes;
   }
 
-  /// Of a put.
   public static long of(TxnOp.Put put) {
     return ofPut(put.key().size(), put.value().size());
   }
 
-  /// The larger branch's bytes, nested transactions included.
+  /// Returns the cost of the more expensive branch, including its nested transactions.
   public static long of(Txn txn) {
     return Math.max(of(txn.success()), of(txn.failure()));
   }

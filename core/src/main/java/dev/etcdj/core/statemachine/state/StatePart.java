@@ -2,11 +2,12 @@ package dev.etcdj.core.statemachine.state;
 
 import dev.etcdj.mvcc.backend.ReadView;
 
-/// A part of what the log changes. It lives in memory and in the store, in buckets of its own.
+/// A part of the replicated state. It is held in memory, and stored in its own buckets.
 ///
-/// The apply loop alone changes it, by methods that take the write batch of the entry in hand: what
-/// the part writes there becomes durable together with the consistent index, or not at all.
+/// Only the apply loop changes it, through methods that take the write batch of the current entry.
+/// The part's writes therefore become durable atomically with the consistent index.
 interface StatePart {
-  /// Replaces everything by what `view` shows. Apply loop, or before it runs.
+  /// Replaces the in-memory state with the contents of `view`. Runs on the apply loop, or before
+  /// that loop starts.
   void load(ReadView view);
 }

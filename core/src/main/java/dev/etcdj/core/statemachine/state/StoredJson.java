@@ -9,12 +9,12 @@ import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 
-/// JSON as it stands in the store, where other tools read it: keys in this order, no spaces, and no
-/// empty lists.
+/// Encodes the JSON values in the store. Other tools read them, so the format is fixed: the keys
+/// are in the order written here, there are no spaces, and empty lists are omitted.
 final class StoredJson {
   private StoredJson() {}
 
-  /// Raft's configuration, in bucket `meta`.
+  /// Encodes the Raft configuration for the bucket `meta`.
   static byte[] confState(ConfState state) {
     return write(
         json -> {
@@ -26,7 +26,7 @@ final class StoredJson {
         });
   }
 
-  /// The downgrade job, in bucket `cluster`; one that ended has no version.
+  /// Encodes the downgrade job for the bucket `cluster`. A job that has ended has an empty version.
   static byte[] downgrade(DowngradeInfoSetRequest request) {
     return write(
         json -> {
@@ -47,14 +47,14 @@ final class StoredJson {
   }
 
   private interface Fields {
-    void to(JsonWriter json) throws IOException;
+    void writeTo(JsonWriter json) throws IOException;
   }
 
   private static byte[] write(Fields fields) {
     StringWriter text = new StringWriter();
     try (JsonWriter json = new JsonWriter(text)) {
       json.beginObject();
-      fields.to(json);
+      fields.writeTo(json);
       json.endObject();
     } catch (IOException e) {
       throw new UncheckedIOException(e);

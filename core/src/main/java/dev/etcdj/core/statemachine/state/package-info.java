@@ -2,9 +2,11 @@
 ///
 /// Read in this order: [Command], [ReplicatedState], [Executor], then the parts: [LeaseStore],
 /// [AlarmStore], [ClusterMembership] and [AuthStore]. The keys are in the store of `mvcc`.
+/// [EffectSums] lets members compare what they have written.
 ///
-/// Only the apply loop changes the state, in the write batch of one entry. After a restart, the
-/// store therefore holds all effects of an entry or none. The package uses no clock and no network.
+/// Only the apply loop changes the state, with one write batch per entry. After a restart, the
+/// store therefore contains all writes of an entry or none. The package uses no clock and no
+/// network.
 @NullMarked
 package dev.etcdj.core.statemachine.state;
 
