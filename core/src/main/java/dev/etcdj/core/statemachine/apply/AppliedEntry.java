@@ -3,9 +3,9 @@ package dev.etcdj.core.statemachine.apply;
 import dev.etcdj.core.statemachine.state.ApplyResult;
 import dev.etcdj.raft.log.Bytes;
 
-/// An entry that was executed, as an [ApplyListener] sees it.
+/// An applied entry, as it is passed to an [ApplyListener].
 ///
-/// @param request the number of its field in `InternalRaftRequest`
+/// @param request the field number of its request in `InternalRaftRequest`
 /// @param data the encoded `InternalRaftRequest`
-/// @param success false if it was refused, or executed over the quota
+/// @param success false if the entry was refused, or if it was executed but exceeded the quota
 public record AppliedEntry(int request, Bytes data, ApplyResult result, boolean success) {}

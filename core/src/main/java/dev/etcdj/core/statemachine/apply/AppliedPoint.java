@@ -1,4 +1,4 @@
 package dev.etcdj.core.statemachine.apply;
 
-/// A place in the log up to which everything is applied.
+/// The index and term of the last applied entry.
 public record AppliedPoint(long index, long term) {}

@@ -29,8 +29,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
-/// Applies committed entries, each once, in index order (RAFT-120), and answers the requests of
-/// this member that made them. The readings are for any thread.
+/// Applies each committed entry exactly once, in index order (RAFT-120). If this member proposed
+/// the entry, it also completes the waiting proposal. The getters for the index and the terms are
+/// thread-safe.
 ///
 /// Invariant: applied index = the backend's consistent index.
 @OwnedBy("apply-loop")
@@ -45,7 +46,7 @@ public final class Applier {
   private final Executor executor;
   private final AgentGuard guard = new AgentGuard("apply-loop");
 
-  /// The compaction whose end wakes the apply loop.
+  /// The compaction that wakes the apply loop when it completes.
   private @Nullable CompletableFuture<Void> awaitedCompaction;
 
   // Written by the apply loop, read by proposers and readers.
@@ -53,15 +54,15 @@ public final class Applier {
   private volatile long appliedTerm;
   private volatile long headerTerm;
 
-  /// Raft's part in a configuration change.
+  /// Passes committed configuration changes to Raft.
   @FunctionalInterface
   public interface Consent {
-    /// Puts a committed change into force; completes with the configuration that is then in force.
+    /// Applies a committed change in Raft. The future completes with the new configuration.
     CompletableFuture<ConfState> applyConfChange(ConfChange change);
   }
 
-  /// @param termBegan told the term when an empty entry was applied: a leader has begun it
-  ///     (RAFT-122, RAFT-132). On the apply loop; must not block
+  /// @param termBegan receives the term of each applied empty entry, with which a leader starts its
+  ///     term (RAFT-122, RAFT-132). It runs on the apply loop and must not block.
   public Applier(
       ReplicatedState state,
       Consent raft,
@@ -89,12 +90,12 @@ public final class Applier {
     executor.resume(appliedIndex);
   }
 
-  /// Is entered by the loop that drives this.
+  /// The guard that [ApplyLoop] enters before it calls this class.
   AgentGuard guard() {
     return guard;
   }
 
-  /// Goes on from the snapshot whose stores are now in force.
+  /// Continues from a snapshot that has just been installed in the store.
   void installed(Snapshot snapshot) {
     guard.check();
     proposals.entriesSkipped();
@@ -107,32 +108,34 @@ public final class Applier {
     headerTerm = appliedTerm;
   }
 
-  /// What entries have changed here. Apply loop only.
+  /// The write-set checksums of the entries that this member has applied. Only the apply loop may
+  /// use them.
   public EffectSums effects() {
     return executor.effects();
   }
 
-  /// Index of the last applied entry; its effects are visible. Any thread.
+  /// The index of the last applied entry, whose writes are visible to readers. Thread-safe.
   public long appliedIndex() {
     return appliedIndex;
   }
 
-  /// Term of the last applied entry. Any thread.
+  /// The term of the last applied entry. Thread-safe.
   public long appliedTerm() {
     return appliedTerm;
   }
 
-  /// Term of the last entry applied since the start, 0 before one: what response headers and
-  /// Status report (KV-10). Any thread.
+  /// The term that response headers and Status report (KV-10). It is the term of the last entry
+  /// that was applied since startup, or 0 if there is none. Thread-safe.
   public long headerTerm() {
     return headerTerm;
   }
 
-  /// Applies one entry; one at or below the applied index is skipped, because the backend holds
-  /// its effects already.
+  /// Applies one entry. An entry at or below the applied index is skipped, because the backend
+  /// already contains its writes.
   ///
-  /// @param times of the entries that were committed with it
-  /// @return null when it is applied; else what must complete before [#finish] may be called
+  /// @param times the timestamps of the batch in which the entry was committed
+  /// @return null if the entry is done; for a configuration change, a future that must complete
+  ///     before the caller calls [#finish]
   @Nullable CompletableFuture<ConfState> apply(Entry entry, EntryTimes times) {
     guard.check();
     if (entry.index() <= appliedIndex) {
@@ -153,12 +156,13 @@ public final class Applier {
     return null;
   }
 
-  /// Whether `entry` touches only a few keys, and need not wait for a commit of the store.
+  /// Whether `entry` touches only a few keys and can be applied without waiting for a backend
+  /// commit.
   boolean isQuick(Entry entry) {
     return SmallEntries.isSmall(entry) && state.backend().hasRoom();
   }
 
-  private void published(long index, long term) {
+  private void publishApplied(long index, long term) {
     if (headerTerm != term) {
       appliedTerm = term;
       headerTerm = term;
@@ -168,20 +172,20 @@ public final class Applier {
 
   private void applyEmpty(Entry entry) {
     executor.moveIndex(entry.index(), entry.term());
-    published(entry.index(), entry.term());
+    publishApplied(entry.index(), entry.term());
     termBegan.accept(entry.term());
   }
 
   private void applyNormal(Entry entry, byte[] data, EntryTimes times) {
-    long began = listener.nanos();
+    long startNanos = listener.nanos();
     EntryHeader header;
     Command command;
     LocalProposals.Taken proposal;
     try {
       header = EntryDecoder.header(data);
       proposal = proposals.take(header.requestId());
-      Command known = proposal == null ? null : proposal.commandOf(data);
-      command = known != null ? known : EntryDecoder.command(data);
+      Command cached = proposal == null ? null : proposal.commandOf(data);
+      command = cached != null ? cached : EntryDecoder.command(data);
     } catch (IOException e) {
       throw new InvariantViolation("entry " + entry.index() + " does not decode: " + e);
     }
@@ -189,27 +193,28 @@ public final class Applier {
     boolean fits = space.fitsQuota(cost);
     executor.nextEntryBytes(MemoryLog.heapBytesOf(entry.data()));
     ApplyResult result = executor.execute(command, header.who(), entry.index(), entry.term());
-    published(entry.index(), entry.term());
+    publishApplied(entry.index(), entry.term());
     boolean success = fits && !(result instanceof ApplyResult.Refused);
-    long applied = listener.nanos();
+    long endNanos = listener.nanos();
     AppliedEntry executed = new AppliedEntry(header.request(), entry.data(), result, success);
     if (proposal != null) {
-      listener.answered(executed, proposal, times, applied);
+      listener.answered(executed, proposal, times, endNanos);
     }
     if (!fits && !(result instanceof ApplyResult.Refused)) {
-      overQuota(cost, proposal);
+      reportOverQuota(cost, proposal);
     } else if (proposal != null) {
       proposal.done(result);
     }
-    listener.applied(executed, applied - began);
-    proposals.applied(applied - began);
+    listener.applied(executed, endNanos - startNanos);
+    proposals.applied(endNanos - startNanos);
     if (success && cost > 0) {
       space.requireIndexMemory();
     }
   }
 
-  /// Executed all the same, but the client is told, once the alarm is up (KV-122).
-  private void overQuota(long cost, LocalProposals.@Nullable Taken proposal) {
+  /// Handles an entry that was executed although it exceeded the quota: raises NOSPACE, then
+  /// returns that error to the client (KV-122).
+  private void reportOverQuota(long cost, LocalProposals.@Nullable Taken proposal) {
     space.refuse(
         cost,
         () -> {
@@ -219,10 +224,10 @@ public final class Applier {
         });
   }
 
-  /// Work of the store that is put off until there is nothing to apply.
+  /// Does one step of the index compaction, which is deferred until there is nothing to apply.
   ///
-  /// @param wake runs when a compaction has finished, which leaves such work
-  /// @return whether there is more
+  /// @param wake runs when the current compaction finishes, because that creates more of this work
+  /// @return whether work remains
   boolean idleStep(Runnable wake) {
     CompletableFuture<Void> compaction = state.kv().compactionIdle();
     if (!compaction.isDone() && !compaction.equals(awaitedCompaction)) {
@@ -234,41 +239,42 @@ public final class Applier {
 
   // ---- configuration changes --------------------------------------------------------------------
 
-  /// An entry whose change raft puts into force meanwhile.
-  private record Pending(Entry entry, ConfChange change) {}
+  /// A configuration change that Raft is still applying, and its entry.
+  private record PendingConfChange(Entry entry, ConfChange change) {}
 
-  private @Nullable Pending pending;
+  private @Nullable PendingConfChange pendingConfChange;
 
-  /// What the changes of the entries in hand are to be answered with.
-  private final List<Runnable> answers = new ArrayList<>();
+  /// Callbacks that complete the proposals of the configuration changes in the current task.
+  private final List<Runnable> confChangeCompletions = new ArrayList<>();
 
   private CompletableFuture<ConfState> beginConfChange(Entry entry) {
     ConfChange change = codec.decode(entry);
-    pending = new Pending(entry, change);
+    pendingConfChange = new PendingConfChange(entry, change);
     return raft.applyConfChange(executor.beginConfChange(change));
   }
 
-  /// Ends the entry for which [#apply] asked to wait.
+  /// Finishes the configuration change for which [#apply] returned a future.
   void finish(ConfState confState) {
     guard.check();
-    Pending done = pending;
-    if (done == null) {
+    PendingConfChange pending = pendingConfChange;
+    if (pending == null) {
       throw new InvariantViolation("no configuration change is pending");
     }
-    pending = null;
-    Entry entry = done.entry();
+    pendingConfChange = null;
+    Entry entry = pending.entry();
     ApplyResult result = executor.finishConfChange(confState, entry.index(), entry.term());
-    published(entry.index(), entry.term());
-    LocalProposals.Taken proposal = proposals.take(done.change().id());
+    publishApplied(entry.index(), entry.term());
+    LocalProposals.Taken proposal = proposals.take(pending.change().id());
     if (proposal != null) {
-      answers.add(() -> proposal.done(result));
+      confChangeCompletions.add(() -> proposal.done(result));
     }
   }
 
-  /// Raft knows that the entries in hand are applied. Only now is a change answered: raft would
-  /// drop the caller's next one if that came before (CLUS-63).
+  /// Completes the proposals of configuration changes. Call it after Raft was notified that the
+  /// current task is applied, because until then Raft would drop the client's next change
+  /// (CLUS-63).
   void acknowledged() {
-    answers.forEach(Runnable::run);
-    answers.clear();
+    confChangeCompletions.forEach(Runnable::run);
+    confChangeCompletions.clear();
   }
 }

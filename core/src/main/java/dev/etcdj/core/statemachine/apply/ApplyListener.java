@@ -1,6 +1,7 @@
 package dev.etcdj.core.statemachine.apply;
 
-/// Is told how long entries took. On the apply loop; must be cheap and must not block.
+/// Observes applied entries and their latency. Its methods run on the apply loop, so they must be
+/// cheap and must not block.
 public interface ApplyListener {
   /// Measures nothing.
   ApplyListener NONE =
@@ -15,18 +16,23 @@ public interface ApplyListener {
 
         @Override
         public void answered(
-            AppliedEntry entry, LocalProposals.Taken proposal, EntryTimes times, long applied) {}
+            AppliedEntry entry,
+            LocalProposals.Taken proposal,
+            EntryTimes times,
+            long appliedNanos) {}
       };
 
-  /// The monotonic clock by which entries are measured. What apply does never depends on it.
+  /// Reads the monotonic clock that times the entries. The result of an entry never depends on it.
   long nanos();
 
-  /// An entry was executed.
+  /// Called after an entry was executed, which took `nanos`.
   void applied(AppliedEntry entry, long nanos);
 
-  /// It was a request of this member, which is answered next.
+  /// Called after an entry that this member proposed was executed, just before its proposal is
+  /// completed.
   ///
-  /// @param times of the entries that were committed together with it
-  /// @param applied when its effects were there
-  void answered(AppliedEntry entry, LocalProposals.Taken proposal, EntryTimes times, long applied);
+  /// @param times the timestamps of the batch in which the entry was committed
+  /// @param appliedNanos the time at which the entry's writes became visible
+  void answered(
+      AppliedEntry entry, LocalProposals.Taken proposal, EntryTimes times, long appliedNanos);
 }

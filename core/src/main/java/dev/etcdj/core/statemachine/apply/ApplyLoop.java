@@ -17,11 +17,12 @@ import java.util.function.Function;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
-/// Takes committed entries off a bounded queue and applies them, a bounded number per turn. What
-/// fails here fails the member, because carrying on would let members diverge: the first failure
-/// is thrown to the runner and again at each later turn.
+/// Takes committed entries from a bounded queue and applies a limited number of them per iteration.
+///
+/// Any failure here stops the member, because continuing would let members diverge. The first
+/// failure is thrown to the agent's runner, and every later iteration throws too.
 public final class ApplyLoop implements Agent {
-  private static final int ENTRIES_PER_TURN = 256;
+  private static final int ENTRIES_PER_ITERATION = 256;
   private static final int MAX_BORROWED_ENTRIES = 16;
 
   private final Applier applier;
@@ -34,7 +35,8 @@ public final class ApplyLoop implements Agent {
 
   private Consumer<Entry> entryListener = _ -> {};
 
-  /// The task in hand, how many of its entries are applied, and the change that it waits for.
+  /// The task that is being applied. `next` is the position of its next entry, and
+  /// `pendingConfChange` is the configuration change that it waits for.
   @OwnedBy("apply-loop")
   private @Nullable ApplyTask current;
 
@@ -42,26 +44,27 @@ public final class ApplyLoop implements Agent {
   private int next;
 
   @OwnedBy("apply-loop")
-  private @Nullable CompletableFuture<ConfState> awaited;
+  private @Nullable CompletableFuture<ConfState> pendingConfChange;
 
   @OwnedBy("apply-loop")
   private @Nullable Throwable failure;
 
-  /// The member ends, and its store holds only part of a snapshot.
+  /// Whether a shutdown aborted a snapshot install, so that the store holds only part of the
+  /// snapshot.
   @OwnedBy("apply-loop")
-  private boolean cutOff;
+  private boolean installAborted;
 
-  /// A borrowed thread has stopped before work that may take long.
+  /// Whether an iteration on a borrowed thread has left slow work for this loop's own thread.
   @OwnedBy("apply-loop")
   private boolean needsOwnThread;
 
-  /// Written by the apply loop, read at a scrape.
+  /// Written by the apply loop, read when metrics are scraped.
   private volatile boolean installing;
 
-  /// @param mayApply whether the store can take an entry's changes; while it cannot, entries wait
-  ///     here and this is asked again at each wake-up
-  /// @param queueCapacity tasks that may wait; at the limit [#offer] refuses
-  /// @param wake tells the runner that there is work
+  /// @param mayApply whether the store can accept an entry's writes. While it returns false,
+  ///     entries stay queued, and the loop calls it again at each wake-up.
+  /// @param queueCapacity the maximum number of queued tasks; [#offer] refuses more
+  /// @param wake notifies the runner that there is work
   public ApplyLoop(
       Applier applier,
       SnapshotInstaller installer,
@@ -75,32 +78,33 @@ public final class ApplyLoop implements Agent {
     this.tasks = new ArrayBlockingQueue<>(queueCapacity);
   }
 
-  /// Queues a task behind the earlier ones. Raft loop only.
+  /// Adds a task to the end of the queue. Only the Raft loop may call it.
   ///
-  /// @return false when the queue is full; nothing was taken, offer it again after a `done`
+  /// @return false if the queue is full and the task was not added; offer it again after the `done`
+  ///     callback of an earlier task has run
   public boolean offer(ApplyTask task) {
-    boolean taken = tasks.offer(task);
-    if (taken) {
+    boolean added = tasks.offer(task);
+    if (added) {
       wake.run();
     }
-    return taken;
+    return added;
   }
 
-  /// Calls `listener` with the applied index after each advance, on the apply loop. It must be
-  /// cheap and must not block.
+  /// Registers a listener that receives the applied index each time it advances. The listener runs
+  /// on the apply loop, so it must be cheap and must not block.
   public void onApplied(LongConsumer listener) {
     listeners.add(listener);
   }
 
-  /// Calls `listener` with each entry once it is applied, on the apply loop; after a restart also
-  /// with entries that the store held already. It must be cheap and must not block. Call this
-  /// before the loop runs.
+  /// Sets the listener that receives each entry after it is applied. After a restart it also
+  /// receives entries that the store already contained. The listener runs on the apply loop, so it
+  /// must be cheap and must not block. Call this before the loop starts.
   public void onEntry(Consumer<Entry> listener) {
     entryListener = listener;
   }
 
-  /// Runs `task` on the apply loop between two entries: what it reads is the state as of exactly
-  /// the point it is given. Any thread.
+  /// Runs `task` on the apply loop between two entries, so that it sees the state exactly as of the
+  /// [AppliedPoint] that it receives. Thread-safe.
   public <T> CompletableFuture<T> atBoundary(Function<AppliedPoint, T> task) {
     CompletableFuture<T> result = new CompletableFuture<>();
     boundaryTasks.add(
@@ -126,29 +130,30 @@ public final class ApplyLoop implements Agent {
     return needsOwnThread;
   }
 
-  /// The borrowed thread is `wal-sync`. While it is here nothing becomes durable, so the member
-  /// can neither vote nor acknowledge entries, and its disk looks stalled.
+  /// Applies only small batches of small entries, because the borrowed thread is `wal-sync`. While
+  /// that thread runs here, nothing becomes durable: the member can neither vote nor acknowledge
+  /// entries, and its disk appears to be stalled.
   @Override
   public boolean doShortWork() {
-    return guardedTurn(true);
+    return runGuarded(true);
   }
 
   @Override
   public boolean doWork() {
     needsOwnThread = false;
-    return guardedTurn(false);
+    return runGuarded(false);
   }
 
-  private boolean guardedTurn(boolean borrowed) {
+  private boolean runGuarded(boolean borrowed) {
     if (failure != null) {
       throw new InvariantViolation("apply has failed: " + failure);
     }
-    if (cutOff) {
+    if (installAborted) {
       return false;
     }
     applier.guard().enter();
     try {
-      return turn(borrowed);
+      return runOnce(borrowed);
     } catch (RuntimeException | Error e) {
       failure = e;
       throw e;
@@ -157,23 +162,23 @@ public final class ApplyLoop implements Agent {
     }
   }
 
-  private boolean turn(boolean borrowed) {
-    if (borrowed && (awaited != null || !boundaryTasks.isEmpty())) {
+  private boolean runOnce(boolean borrowed) {
+    if (borrowed && (pendingConfChange != null || !boundaryTasks.isEmpty())) {
       needsOwnThread = true;
       return true;
     }
-    CompletableFuture<ConfState> waiting = awaited;
+    CompletableFuture<ConfState> waiting = pendingConfChange;
     if (waiting != null) {
       if (!waiting.isDone()) {
         return false;
       }
-      awaited = null;
+      pendingConfChange = null;
       applier.finish(waiting.join());
       if (current instanceof ApplyTask.Entries task) {
         entryListener.accept(task.entries().get(next));
       }
       next++;
-      advanced();
+      notifyListeners();
       return true;
     }
     boolean worked = !borrowed && runBoundaryTasks();
@@ -186,7 +191,7 @@ public final class ApplyLoop implements Agent {
     }
     current = task;
     switch (task) {
-      case ApplyTask.Entries entries -> applySome(entries, borrowed);
+      case ApplyTask.Entries entries -> applyEntries(entries, borrowed);
       case ApplyTask.Install _ when borrowed -> needsOwnThread = true;
       case ApplyTask.Install install -> install(install);
     }
@@ -202,9 +207,9 @@ public final class ApplyLoop implements Agent {
     return ran;
   }
 
-  private void applySome(ApplyTask.Entries task, boolean borrowed) {
+  private void applyEntries(ApplyTask.Entries task, boolean borrowed) {
     List<Entry> entries = task.entries();
-    int end = Math.min(entries.size(), next + ENTRIES_PER_TURN);
+    int end = Math.min(entries.size(), next + ENTRIES_PER_ITERATION);
     while (next < end && mayApply.getAsBoolean()) {
       if (borrowed
           && (entries.size() > MAX_BORROWED_ENTRIES || !applier.isQuick(entries.get(next)))) {
@@ -213,20 +218,20 @@ public final class ApplyLoop implements Agent {
       }
       CompletableFuture<ConfState> wait = applier.apply(entries.get(next), task.times());
       if (wait != null) {
-        awaited = wait;
+        pendingConfChange = wait;
         wait.whenComplete((_, _) -> wake.run());
         break;
       }
       entryListener.accept(entries.get(next));
       next++;
     }
-    advanced();
-    if (awaited == null && next == entries.size()) {
-      finished(task.done());
+    notifyListeners();
+    if (pendingConfChange == null && next == entries.size()) {
+      finishTask(task.done());
     }
   }
 
-  /// Whether a leader's snapshot is being put in force, for metrics.
+  /// Whether a snapshot from the leader is being installed. Used for metrics.
   public boolean isInstalling() {
     return installing;
   }
@@ -241,23 +246,23 @@ public final class ApplyLoop implements Agent {
     }
     installing = true;
     if (!installer.install(task.snapshot())) {
-      cutOff = true;
+      installAborted = true;
       return;
     }
     applier.installed(task.snapshot());
     installing = false;
-    advanced();
-    finished(task.done());
+    notifyListeners();
+    finishTask(task.done());
   }
 
-  private void finished(Runnable done) {
+  private void finishTask(Runnable done) {
     current = null;
     next = 0;
     done.run();
     applier.acknowledged();
   }
 
-  private void advanced() {
+  private void notifyListeners() {
     long index = applier.appliedIndex();
     for (LongConsumer listener : listeners) {
       listener.accept(index);

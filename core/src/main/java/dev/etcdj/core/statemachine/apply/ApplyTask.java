@@ -4,14 +4,15 @@ import dev.etcdj.raft.log.Entry;
 import dev.etcdj.raft.log.Snapshot;
 import java.util.List;
 
-/// What the raft loop hands to the apply loop, in order. `done` is called on the apply loop when
-/// everything in the task is applied.
+/// A unit of work that the Raft loop passes to the apply loop. Tasks are applied in order. The
+/// apply loop runs a task's `done` callback when the whole task is applied.
 public sealed interface ApplyTask {
-  /// Committed entries, contiguous, durable on this member.
+  /// Contiguous committed entries that are durable on this member.
   ///
-  /// @param times of the last of them
+  /// @param times the timestamps of the last entry
   record Entries(List<Entry> entries, EntryTimes times, Runnable done) implements ApplyTask {}
 
-  /// A leader's snapshot that is durable beside the store and now replaces its contents.
+  /// A snapshot from the leader that replaces the store's contents. It is already durable next to
+  /// the store.
   record Install(Snapshot snapshot, Runnable done) implements ApplyTask {}
 }

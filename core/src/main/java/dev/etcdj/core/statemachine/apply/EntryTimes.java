@@ -1,12 +1,12 @@
 package dev.etcdj.core.statemachine.apply;
 
-/// When committed entries passed the stages before this one on this member: nanoseconds of its
-/// monotonic clock, 0 where nobody looked.
+/// The times at which a batch of entries passed the stages before apply on this member. Each is in
+/// nanoseconds of the monotonic clock, or 0 if it was not recorded.
 ///
-/// @param appended they were given to the log's writer
-/// @param durable they were synced
-/// @param committed a quorum had them
+/// @param appended when the entries were passed to the WAL writer
+/// @param durable when they were synced to disk
+/// @param committed when this member learned that they were committed
 public record EntryTimes(long appended, long durable, long committed) {
-  /// Nobody looked.
+  /// No times were recorded.
   public static final EntryTimes UNKNOWN = new EntryTimes(0, 0, 0);
 }

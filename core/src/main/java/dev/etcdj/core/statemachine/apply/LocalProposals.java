@@ -4,30 +4,33 @@ import dev.etcdj.core.statemachine.state.ApplyResult;
 import dev.etcdj.core.statemachine.state.Command;
 import org.jspecify.annotations.Nullable;
 
-/// The requests of this member that wait for their entry. Only the proposing member has one
-/// (RAFT-123).
+/// The proposals of this member that wait for their entries to be applied. For each entry, only the
+/// member that proposed it has a waiting proposal (RAFT-123).
 public interface LocalProposals {
-  /// Takes the one of that request id, or null. Whoever takes it answers it.
+  /// Removes and returns the proposal with this request ID, or returns null if there is none. The
+  /// caller must complete the proposal.
   @Nullable Taken take(long id);
 
-  /// A snapshot has taken the place of entries, and those of waiting requests may be among them.
+  /// Called when a snapshot was installed. It may cover the entries of waiting proposals, which
+  /// this member then never applies.
   void entriesSkipped();
 
-  /// An entry was applied, whoever proposed it, and that took so long.
+  /// Records how long it took to apply an entry, regardless of which member proposed it.
   void applied(long nanos);
 
-  /// A waiting request.
+  /// A proposal that waits for its result.
   interface Taken {
-    /// What `entryData` says, if it is known without decoding.
+    /// Returns the command that `entryData` encodes if the proposal already has it, which saves
+    /// decoding. Otherwise returns null.
     @Nullable Command commandOf(byte[] entryData);
 
-    /// When it was made, in nanoseconds of the member's monotonic clock.
+    /// The time of the proposal, in nanoseconds of the member's monotonic clock.
     long proposedNanos();
 
-    /// What is told the answer.
+    /// The callback that receives the result. Listeners use it to find the client's call.
     Object caller();
 
-    /// The answer.
+    /// Completes the proposal with `result`.
     void done(ApplyResult result);
   }
 }

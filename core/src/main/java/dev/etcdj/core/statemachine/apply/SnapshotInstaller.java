@@ -2,12 +2,13 @@ package dev.etcdj.core.statemachine.apply;
 
 import dev.etcdj.raft.log.Snapshot;
 
-/// Swaps the stores for a leader's snapshot (RAFT-155).
+/// Replaces the replicated state with a snapshot from the leader (RAFT-155).
 @FunctionalInterface
 public interface SnapshotInstaller {
-  /// Replaces what [ReplicatedState] holds by the contents stored under the snapshot's index. Apply
-  /// loop only, between entries; readers may see the old stores until it returns.
+  /// Replaces the contents of `ReplicatedState` with the data that was saved for the snapshot's
+  /// index. Runs on the apply loop, between entries. Readers may see the old state until it
+  /// returns.
   ///
-  /// @return false when it was cut off because the member ends: nothing may be applied any more
+  /// @return false if a shutdown aborted the install; no entry may be applied after that
   boolean install(Snapshot snapshot);
 }

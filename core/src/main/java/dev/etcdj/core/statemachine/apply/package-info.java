@@ -7,7 +7,7 @@
 /// |---|---|---|---|---|
 /// | apply-loop | applied index, state | bounded batches | proposals, reads | a full backend |
 ///
-/// Invariants: the consistent index and the effects of an entry are published together. A command
+/// Invariants: the consistent index and the writes of an entry are published together. A command
 /// reads no clock, randomness or configuration. A refused command changes nothing. An exception
 /// stops the member.
 @NullMarked
