@@ -12,23 +12,24 @@ import dev.etcdj.proto.status.RpcError;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
 
-/// Refuses a delete whose tombstones do not fit on this member's disk. Its commit would stand
-/// before the compaction that frees the space, for ever.
+/// Refuses a delete whose tombstones do not fit on this member's disk. The backend could never
+/// commit such a delete, and it would block the later compaction that frees space.
 ///
-/// It is asked only before a proposal. What is committed is applied whatever the disk holds, so
-/// that members do not differ.
+/// The check runs only before a proposal. A committed delete is applied regardless of disk space,
+/// so that members do not diverge.
 @ThreadSafe
 public final class DeleteSpace {
   private final ReplicatedState state;
 
-  /// The tombstones of this member's proposals that are not applied yet.
+  /// The size of the tombstones of this member's proposals that are not applied yet.
   private final AtomicLong reservedBytes = new AtomicLong();
 
   public DeleteSpace(ReplicatedState state) {
     this.state = state;
   }
 
-  /// The rows that `request` would add for the keys that it deletes now; 0 if it deletes none.
+  /// Returns the size of the tombstones that `request` would write if it ran now, or 0 if it would
+  /// delete no keys.
   public long tombstoneBytes(MessageLite request) {
     return switch (request) {
       case DeleteRangeRequest delete ->
@@ -51,10 +52,11 @@ public final class DeleteSpace {
     return bytes;
   }
 
-  /// Sets space aside until [#release].
+  /// Reserves disk space until [#release] is called.
   ///
   /// @param bytes the [#tombstoneBytes] of `request`
-  /// @throws EtcdException RESOURCE_EXHAUSTED, with the number of keys that would fit
+  /// @throws EtcdException RESOURCE_EXHAUSTED if the tombstones do not fit; the message suggests
+  ///     how many keys to delete at a time
   public void reserve(MessageLite request, long bytes) {
     long wanted = reservedBytes.addAndGet(bytes);
     boolean fits = false;
@@ -71,13 +73,13 @@ public final class DeleteSpace {
     }
   }
 
-  /// Call it once, when the delete was applied or its call has ended.
+  /// Releases a reservation. Call it once, when the delete was applied or its call has ended.
   public void release(long bytes) {
     reservedBytes.addAndGet(-bytes);
   }
 
   private EtcdException refusal(MessageLite request, long bytes, long leftBytes) {
-    // Only half of what fits is advised, because keys differ in length.
+    // Suggests only half of the keys that would fit, because keys differ in length.
     long keys = keys(request) * Math.max(0, leftBytes) / bytes / 2;
     String advice =
         keys > 0

@@ -6,15 +6,15 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// The quota that etcd would need for this member's data. The quota counts compressed bytes here,
-/// so etcd may need several times as much. Any thread.
+/// Estimates the quota that etcd would need for this member's data. This server counts compressed
+/// bytes against the quota, so etcd may need several times as much. Thread-safe.
 public final class EtcdQuota {
   private static final Logger LOG = LoggerFactory.getLogger(EtcdQuota.class);
 
-  /// A lease's row, with the unused part of its page.
+  /// The size of a lease's row in bbolt, including its share of the unused space in a page.
   private static final int LEASE_BYTES = 48;
 
-  /// For the small buckets, and the pages that a commit copies.
+  /// An allowance for the small buckets, and for the pages that a commit copies.
   private static final long SPARE_BYTES = 1 << 20;
 
   private final ReplicatedState state;
@@ -23,24 +23,24 @@ public final class EtcdQuota {
   @GuardedBy("this")
   private boolean warned;
 
-  /// @param quotaBytes this member's; negative for none
+  /// @param quotaBytes this member's quota; negative if there is no limit
   EtcdQuota(ReplicatedState state, long quotaBytes) {
     this.state = state;
     this.quotaBytes = quotaBytes;
   }
 
-  /// The lowest quota with which etcd takes writes on rows that fill `pageBytes`. It leaves a tenth
-  /// for the estimate's error.
+  /// Returns the lowest quota at which etcd accepts writes when its rows fill `pageBytes`. It adds
+  /// 10% for estimation error.
   public static long neededBytes(long pageBytes) {
     return pageBytes + pageBytes / 10 + SPARE_BYTES;
   }
 
-  /// The same for the data that this member has now.
+  /// Returns the lowest quota at which etcd accepts writes with this member's current data.
   public long neededBytes() {
     return neededBytes(state.kv().bboltBytes() + (long) state.leases().count() * LEASE_BYTES);
   }
 
-  /// Why etcd would take no writes with this member's flags, or null if it would.
+  /// Returns a message if etcd would refuse writes with this member's data and quota, or else null.
   public @Nullable String shortage() {
     long needed = neededBytes();
     return quotaBytes < 0 || needed <= quotaBytes
@@ -50,8 +50,9 @@ public final class EtcdQuota {
             .formatted(needed, quotaBytes);
   }
 
-  /// Warns when the data outgrows what etcd could take, because an etcd member may be in the
-  /// cluster or join it at any time. It warns again only after the data has shrunk by a fifth.
+  /// Logs a warning when the data would exceed the quota in etcd, because an etcd member may be in
+  /// the cluster or join it at any time. It warns again only after the estimate has fallen below
+  /// 80% of the quota.
   synchronized void look() {
     String shortage = warned ? null : shortage();
     if (shortage != null) {

@@ -8,7 +8,8 @@ import dev.etcdj.mvcc.backend.ReadView;
 
 /// The heap that a store's key index and leases need, and the memory limit that provides it.
 ///
-/// `IndexMemoryTest` holds the constants to the memory budget and to `bin/lib/memory.sh`.
+/// `IndexMemoryTest` checks that the constants match the server's memory budget and
+/// `bin/lib/memory.sh`.
 public record IndexMemory(long bytes) {
   private static final long MEBIBYTE = 1 << 20;
   private static final int HEAP_PERCENT = 40;
@@ -16,13 +17,14 @@ public record IndexMemory(long bytes) {
   private static final long MIN_LIMIT_BYTES = 192 * MEBIBYTE;
   private static final long LIMIT_STEP_BYTES = 32 * MEBIBYTE;
 
-  /// Estimates it from a store's rows, without building the index. One thread.
+  /// Estimates the heap from a store's rows, without building the index. Not thread-safe.
   public static final class Estimator {
     private final IndexEstimate keys = new IndexEstimate(LeaseStore::heapBytesOfKey);
     private long leases;
 
-    /// @param value begins with the `length` bytes of the row's value or of its head
-    /// @throws dev.etcdj.proto.check.StorageException if the row is damaged
+    /// @param value a buffer whose first `length` bytes are the row's value, or only its head (the
+    ///     part without the client's value)
+    /// @throws dev.etcdj.proto.check.StorageException if the row is corrupt
     public void add(Bucket bucket, byte[] key, byte[] value, int length) {
       if (bucket == Bucket.KEY) {
         keys.add(key, value, length);
@@ -36,7 +38,8 @@ public record IndexMemory(long bytes) {
     }
   }
 
-  /// Estimates it for a store. Reads the heads of all rows.
+  /// Estimates the heap for a store. It scans all key and lease rows, but skips the clients'
+  /// values.
   public static IndexMemory of(Backend backend) {
     Estimator estimator = new Estimator();
     try (ReadView view = backend.read()) {
@@ -59,7 +62,7 @@ public record IndexMemory(long bytes) {
     return estimator.result();
   }
 
-  /// The index's share of a heap.
+  /// Returns how much of a heap of `heapBytes` the index may use.
   public static long shareBytes(long heapBytes) {
     return heapBytes / 100 * HEAP_PERCENT;
   }
@@ -69,12 +72,12 @@ public record IndexMemory(long bytes) {
     return (Math.max(limitBytes, MIN_LIMIT_BYTES) - JVM_BYTES) / MEBIBYTE * 5 / 8 * MEBIBYTE;
   }
 
-  /// Whether the index is below its share of a heap, so that the member takes writes.
+  /// Whether the index is smaller than its share of the heap, so that the member accepts writes.
   public boolean fits(long heapBytes) {
     return bytes < shareBytes(heapBytes);
   }
 
-  /// Whether the index can also grow by a quarter.
+  /// Whether the index would still fit after it grows by 25%.
   public boolean fitsWithHeadroom(long heapBytes) {
     return bytes + bytes / 4 < shareBytes(heapBytes);
   }
@@ -88,7 +91,8 @@ public record IndexMemory(long bytes) {
     return limit;
   }
 
-  /// A sentence for the operator, with the need, the share and the limit that would do.
+  /// Returns a message for the operator with the index size, its share of the heap, and a
+  /// sufficient memory limit.
   public String describe(long shareBytes) {
     return ("the key index needs about %d MiB of memory, and its share of the heap is %d MiB;"
             + " the member needs --memory-limit=%dMiB (a heap of %d MiB) or more")

@@ -10,16 +10,16 @@ import java.util.function.LongSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Decides what it means for the cluster when the key index outgrows its share of this member's
-/// memory.
+/// Decides how this member reacts when the key index outgrows its share, which is the part of the
+/// heap that the index may use.
 ///
-/// NOSPACE stops the writes of all members, so it is right only if the voters with enough memory
-/// are no quorum. All members have about the same index, so this member compares its own with the
-/// shares of the others. A share changes only with a restart, so an answer does not go stale while
-/// the index grows.
+/// NOSPACE stops writes on all members, so it is justified only if the voters with enough memory do
+/// not form a quorum. The index has about the same size on all members, so this member compares its
+/// own index size with the shares of the other voters. A share changes only at a restart, so a
+/// reported share stays valid while the index grows.
 @ThreadSafe
 public final class IndexSpace {
-  /// A voter that has left this many requests in a row unanswered is absent.
+  /// A voter counts as absent after it has failed to report its share this many times in a row.
   static final int ABSENT_AFTER_MISSES = 10;
 
   private static final Logger LOG = LoggerFactory.getLogger(IndexSpace.class);
@@ -29,34 +29,35 @@ public final class IndexSpace {
   private final Membership membership;
   private final long shareBytes;
 
-  /// The size at which a member with a local shortage exits. A member that serves needs more of the
-  /// heap for other things than one that starts: with a small heap and large entries, nearly half.
-  /// So it is only a quarter of the way to what a start accepts.
+  /// The index size at which a member with a local shortage exits. It is only a quarter of the way
+  /// from the share to the maximum size at startup, because a running member needs more heap for
+  /// other purposes than a starting one: nearly half, with a small heap and large entries.
   private final long exitBytes;
 
   private final Map<Long, Voter> voters = new ConcurrentHashMap<>();
 
   @GuardedBy("this")
-  private boolean wasShort;
+  private boolean hadShortage;
 
-  /// Who lacks memory for the index.
+  /// Describes which members lack memory for the index.
   enum Shortage {
     NONE,
-    /// This member does, but a quorum does not. It serves for as long as it can.
+    /// This member lacks memory, but a quorum has enough. This member serves for as long as it can.
     LOCAL,
-    /// It depends on voters that have not answered. This member refuses its own clients' new data.
+    /// The outcome depends on voters that have not reported their shares. This member refuses
+    /// requests of its own clients that add data.
     UNDECIDED,
-    /// No quorum has enough. This member raises NOSPACE.
+    /// No quorum has enough memory. This member raises NOSPACE.
     SHARED
   }
 
   private record Voter(long shareBytes, int misses) {
-    static final Voter NOT_ASKED = new Voter(UNKNOWN, 0);
+    static final Voter NOT_POLLED = new Voter(UNKNOWN, 0);
   }
 
-  /// @param usedBytes the heap that the key index and the leases take
-  /// @param shareBytes their share of it
-  /// @param maxBytes the size above which a member does not start
+  /// @param usedBytes the heap that the key index and the leases use
+  /// @param shareBytes the heap that they may use
+  /// @param maxBytes the index size above which a member does not start
   public IndexSpace(LongSupplier usedBytes, Membership membership, long shareBytes, long maxBytes) {
     this.usedBytes = usedBytes;
     this.membership = membership;
@@ -72,17 +73,18 @@ public final class IndexSpace {
     return shareBytes;
   }
 
-  /// Whether the shares of the others should be asked for, so that they are known in time.
+  /// Whether to collect the shares of the other voters, so that they are known before the index is
+  /// full.
   public boolean needsShares() {
     return usedBytes() >= shareBytes / 2;
   }
 
-  /// Records a voter's share; [Long#MAX_VALUE] for etcd, which has no such limit.
-  public void answered(long member, long itsShareBytes) {
-    voters.put(member, new Voter(itsShareBytes, 0));
+  /// Records a voter's share. It is [Long#MAX_VALUE] for an etcd member, which has no such limit.
+  public void answered(long member, long voterShareBytes) {
+    voters.put(member, new Voter(voterShareBytes, 0));
   }
 
-  /// Records that a voter did not tell its share.
+  /// Records that a voter did not report its share.
   public void missed(long member) {
     voters.merge(
         member,
@@ -96,57 +98,58 @@ public final class IndexSpace {
     if (used < shareBytes) {
       return Shortage.NONE;
     }
-    // A voter that restarts must not cause an alarm. But the quorum needs this member while one is
-    // absent, so the alarm has to come before this member exits.
-    boolean waitsForAbsent = used - shareBytes < (exitBytes - shareBytes) / 2;
-    int all = 0;
-    int withRoom = 0;
+    // Absent voters still count at first, so that a restart does not cause an alarm. Halfway to
+    // `exitBytes` they stop counting: the quorum needs this member while a voter is absent, so the
+    // alarm must be raised before this member exits.
+    boolean countsAbsentVoters = used - shareBytes < (exitBytes - shareBytes) / 2;
+    int voterCount = 0;
+    int withCapacity = 0;
     int unknown = 0;
     for (Member member : membership.members()) {
       if (member.learner()) {
         continue;
       }
-      all++;
-      Voter voter = voters.getOrDefault(member.id(), Voter.NOT_ASKED);
+      voterCount++;
+      Voter voter = voters.getOrDefault(member.id(), Voter.NOT_POLLED);
       if (member.id() != membership.self()
-          && (waitsForAbsent || voter.misses() < ABSENT_AFTER_MISSES)) {
-        withRoom += used < voter.shareBytes() ? 1 : 0;
+          && (countsAbsentVoters || voter.misses() < ABSENT_AFTER_MISSES)) {
+        withCapacity += used < voter.shareBytes() ? 1 : 0;
         unknown += voter.shareBytes() == UNKNOWN ? 1 : 0;
       }
     }
-    if (withRoom > all / 2) {
+    if (withCapacity > voterCount / 2) {
       return Shortage.LOCAL;
     }
-    return withRoom + unknown > all / 2 ? Shortage.UNDECIDED : Shortage.SHARED;
+    return withCapacity + unknown > voterCount / 2 ? Shortage.UNDECIDED : Shortage.SHARED;
   }
 
-  /// Whether this member has to exit, because it would run out of memory if it went on following a
-  /// quorum that has more.
+  /// Whether this member must exit. A quorum with more memory keeps accepting writes, and applying
+  /// them would exhaust this member's heap.
   boolean isExhausted() {
     return usedBytes() > exitBytes && shortage() == Shortage.LOCAL;
   }
 
-  /// Whether the index must not grow before the others have told their shares or count as absent. A
-  /// member that restarts far behind would run out of memory sooner than they answer.
+  /// Whether apply must pause until the other voters have reported their shares or count as absent.
+  /// Otherwise a member that restarts far behind would run out of memory before they respond.
   boolean awaitsShares() {
     return usedBytes() > exitBytes && shortage() == Shortage.UNDECIDED;
   }
 
-  /// The need, the share and the memory limit that would do.
+  /// Returns a message with the index size, its share of the heap, and a sufficient memory limit.
   String describe() {
     return new IndexMemory(usedBytes()).describe(shareBytes);
   }
 
-  /// Logs the beginning and the end of a shortage, and forgets removed members.
+  /// Logs when a shortage begins or ends, and drops the shares of removed members.
   synchronized void look() {
     voters.keySet().removeIf(id -> membership.member(id) == null);
-    boolean before = wasShort;
-    wasShort = usedBytes() >= shareBytes;
-    if (wasShort && !before) {
+    boolean before = hadShortage;
+    hadShortage = usedBytes() >= shareBytes;
+    if (hadShortage && !before) {
       LOG.atError()
           .addKeyValue("reason", describe())
           .log("keys and their changes use up their memory: compact, or give the member more");
-    } else if (before && !wasShort) {
+    } else if (before && !hadShortage) {
       LOG.info("the key index fits into its share of memory again");
     }
   }

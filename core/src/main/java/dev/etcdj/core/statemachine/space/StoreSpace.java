@@ -11,20 +11,21 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// The room for what clients add: the quota (KV-119..122), the memory for the index of keys, the
-/// store's file and the disk below it, and the disk of the log. Whoever adds data asks here first;
-/// whoever finds the quota used up has NOSPACE raised here.
+/// Checks that there is capacity for new data: in the quota (KV-119..122), in the memory of the key
+/// index, in the store's file, and on the disks of the store and the WAL. Every request that adds
+/// data is checked here first. This class also raises NOSPACE when the quota is exceeded.
 ///
-/// The index uses up memory as values use up the quota, and is made smaller by the same means. So a
-/// full index counts as a full quota, unless a quorum has more memory ([IndexSpace]).
+/// The index fills its memory in the same way as values fill the quota, and the same operations
+/// shrink both. A full index therefore counts as an exceeded quota, unless a quorum has more memory
+/// ([IndexSpace]).
 ///
-/// Free pages count as free at once, because the store reuses them. A disk or a file that is full
-/// refuses the same requests with the same error as the quota does: what is applied already stays
-/// readable, and is written once there is room.
+/// Free pages do not count against the quota, because the store reuses them. When a disk or the
+/// file is full, the same requests fail with the same error as when the quota is exceeded. Data
+/// that is already applied stays readable, and is written to disk once there is space.
 ///
-/// Any thread, unless a method says otherwise.
+/// Thread-safe, unless a method says otherwise.
 public final class StoreSpace {
-  /// Quota in force when 0 is configured: 2 GiB.
+  /// The quota that applies when 0 is configured: 2 GiB.
   public static final long DEFAULT_QUOTA_BYTES = 2L << 30;
 
   private static final Logger LOG = LoggerFactory.getLogger(StoreSpace.class);
@@ -38,25 +39,25 @@ public final class StoreSpace {
   private final NoSpaceAlarm alarm;
   private final Runnable wakeApply;
 
-  /// Whether something was short at the last [#look].
+  /// Whether the store or the WAL was out of space at the last [#look].
   @GuardedBy("this")
-  private boolean wasShort;
+  private boolean hadShortage;
 
-  /// The disk below the log.
+  /// The disk that holds the WAL.
   public interface LogDisk {
-    /// Why the log cannot go on for long, or null while it can. Never waits.
+    /// Returns a message if the WAL is out of space or soon will be, or else null. Does not block.
     @Nullable String shortage();
 
-    /// Has somebody find out whether there is room again.
+    /// Triggers a background check of whether space has become available.
     default void lookAgain() {}
   }
 
-  /// Written by the apply loop when it pauses, and by whoever then wakes it.
+  /// Set by the apply loop when it pauses, and cleared by the thread that wakes it.
   private volatile boolean applyPaused;
 
-  /// @param store where it lies, for messages
-  /// @param configuredQuotaBytes 0: the default; negative: no limit
-  /// @param wakeApply makes the apply loop look whether it may go on ([#mayApply])
+  /// @param store the store's path, for messages
+  /// @param configuredQuotaBytes 0 for the default, negative for no limit
+  /// @param wakeApply wakes the apply loop, so that it calls [#mayApply] again
   public StoreSpace(
       ReplicatedState state,
       Path store,
@@ -75,21 +76,21 @@ public final class StoreSpace {
     this.wakeApply = wakeApply;
   }
 
-  /// The quota in force, negative for none.
+  /// The effective quota; negative if there is no limit.
   public long quotaBytes() {
     return quotaBytes;
   }
 
-  /// Whether a request of `cost` bytes may be proposed (KV-120): the quota has room for it, and so
-  /// have the store's file and the disks.
+  /// Whether a request of `cost` bytes may be proposed (KV-120). It must fit in the quota, and the
+  /// store's file and the disks must not be full.
   public boolean allows(long cost) {
     return fitsQuota(cost) && (cost == 0 || (!isFull() && index.shortage() != Shortage.UNDECIDED));
   }
 
-  /// Whether something of `cost` bytes fits into the quota, and into the index. What is committed
-  /// is asked this alone (KV-122): it will be written when there is room.
+  /// Whether `cost` bytes fit in the quota, and the index has enough memory. This is the only check
+  /// for a committed entry (KV-122), because a full disk only delays its write.
   ///
-  /// A replica leaves this to the voters, because its alarm would stop them.
+  /// Always true on a replica, because its alarm would stop writes on the voters.
   public boolean fitsQuota(long cost) {
     if (state.membership().isReplica()) {
       return true;
@@ -108,64 +109,68 @@ public final class StoreSpace {
     return index;
   }
 
-  /// Stops a member that cannot follow its cluster for lack of memory. Apply loop, after an entry
-  /// has added data.
+  /// Stops the member if it lacks the memory to keep up with its cluster. Runs on the apply loop
+  /// after an entry has added data.
   ///
-  /// @throws StorageException with the memory limit that would do
+  /// @throws StorageException if so; the message names a sufficient memory limit
   public void requireIndexMemory() {
     if (index.isExhausted()) {
       throw new StorageException(store, -1, index.describe());
     }
   }
 
-  /// Runs `answer`, which refuses a request for want of room. Over the quota it runs once NOSPACE
-  /// of this member is up (KV-120), at once when it is already. A full disk or file raises no
-  /// alarm: an alarm stops every member until somebody disarms it, and this member goes on by
-  /// itself as soon as there is room.
+  /// Runs `sendError`, which refuses a request for lack of space. If the quota is exceeded, it
+  /// first raises NOSPACE for this member, unless that alarm is already active (KV-120).
   ///
-  /// @param cost of the request
-  public void refuse(long cost, Runnable answer) {
+  /// A full disk or file raises no alarm. An alarm stops writes on all members until an operator
+  /// disarms it, whereas this member recovers by itself as soon as there is space.
+  ///
+  /// @param cost the request's cost in bytes
+  public void refuse(long cost, Runnable sendError) {
     if (isFull()
         || fitsQuota(cost)
         || state.alarms().isActive(state.membership().self(), AlarmType.NOSPACE)) {
-      answer.run();
+      sendError.run();
     } else {
-      index.look(); // so that the log names a full index before the alarm
-      alarm.raise(answer);
+      index.look(); // Logs a full index before the alarm is raised.
+      alarm.raise(sendError);
     }
   }
 
-  /// Whether the apply loop can publish what it applies. While the store commits nothing for want
-  /// of room, batches gather in memory; when no more fit, apply pauses instead of waiting inside
-  /// the backend: it can still be ended, and its thread may have raft's work to do too. [#look]
-  /// wakes it. It also pauses while the index [IndexSpace#awaitsShares].
+  /// Whether the apply loop can apply another entry. If it cannot, [#look] wakes it later.
+  ///
+  /// While the store cannot commit for lack of space, write batches accumulate in memory. When no
+  /// more fit, the apply loop pauses instead of blocking inside the backend, so that it can still
+  /// be stopped and its thread can still do Raft's work. It also pauses while
+  /// [IndexSpace#awaitsShares] is true.
   public boolean mayApply() {
-    boolean may = storeTakesMore();
-    if (!may) {
+    boolean allowed = storeTakesMore();
+    if (!allowed) {
       applyPaused = true;
     }
-    return may;
+    return allowed;
   }
 
-  /// As [#mayApply], for a caller that is not the apply loop.
+  /// Like [#mayApply], but does not record a pause. For callers other than the apply loop.
   public boolean storeTakesMore() {
     return (!isStoreStuck() || state.backend().hasRoom()) && !index.awaitsShares();
   }
 
-  /// Whether the store's file, its disk or the log's is full.
+  /// Whether the store's file, the store's disk or the WAL's disk is full.
   public boolean isFull() {
     return state.backend().space().shortage() != null || logDisk.shortage() != null;
   }
 
-  /// Whether this member cannot keep up with others that have room: its store or its log is at the
-  /// end of its disk, or soon will be.
+  /// Whether this member cannot keep up with members that have space, because its store or its WAL
+  /// cannot write any more, or its disk is nearly full.
   public boolean isStuck() {
     BackendSpace.Shortage found = state.backend().space().shortage();
     return (found != null && found.kind() != BackendSpace.Kind.MAP_NEARLY_FULL)
         || logDisk.shortage() != null;
   }
 
-  /// For how long the store has taken nothing, because a commit does not end; 0 while it does.
+  /// How long the store has accepted no writes because a commit has not finished; 0 while it
+  /// accepts writes.
   public long stallNanos() {
     return state.backend().stallNanos();
   }
@@ -175,10 +180,13 @@ public final class StoreSpace {
     return state.backend().commitProgress();
   }
 
-  /// Why this member refuses new data that the cluster may have space for; null if it does not.
+  /// Returns the reason why this member refuses new data although the rest of the cluster may have
+  /// space for it, or null if there is no such reason.
   public @Nullable String localShortage() {
-    String ofDisk = shortage();
-    return ofDisk == null && index.shortage() == Shortage.UNDECIDED ? index.describe() : ofDisk;
+    String diskShortage = shortage();
+    return diskShortage == null && index.shortage() == Shortage.UNDECIDED
+        ? index.describe()
+        : diskShortage;
   }
 
   private boolean isStoreStuck() {
@@ -186,30 +194,31 @@ public final class StoreSpace {
     return found != null && found.kind().stopsCommits();
   }
 
-  /// What is short, as a sentence for operators with path and bytes, or null while there is room.
+  /// Returns a message for operators, with the path and the sizes, if the store or the WAL is out
+  /// of space. Otherwise returns null.
   public @Nullable String shortage() {
-    BackendSpace.Shortage ofStore = state.backend().space().shortage();
-    if (ofStore != null) {
-      return "the store %s has no room: %s".formatted(store, ofStore.reason());
+    BackendSpace.Shortage storeShortage = state.backend().space().shortage();
+    if (storeShortage != null) {
+      return "the store %s has no room: %s".formatted(store, storeShortage.reason());
     }
-    String ofLog = logDisk.shortage();
-    return ofLog == null ? null : "the WAL has no room: " + ofLog;
+    String walShortage = logDisk.shortage();
+    return walShortage == null ? null : "the WAL has no room: " + walShortage;
   }
 
-  /// Finds out whether a disk or the store has become full, or is no longer, and says so once.
-  /// Called when the backend tells of a change, and now and then so that a paused apply loop looks
-  /// again.
+  /// Checks whether a disk or the store has become full or has space again, and logs each change
+  /// once. It is called when the backend reports a change, and also periodically, so that it can
+  /// wake a paused apply loop.
   public synchronized void look() {
     index.look();
     etcdQuota.look();
     String found = shortage();
-    boolean before = wasShort;
-    wasShort = found != null;
-    if (wasShort && !before) {
+    boolean before = hadShortage;
+    hadShortage = found != null;
+    if (hadShortage && !before) {
       LOG.atError()
           .addKeyValue("reason", found)
           .log("no room on disk, requests that add data are refused until there is some");
-    } else if (before && !wasShort) {
+    } else if (before && !hadShortage) {
       LOG.info("there is room on disk again, all requests are served");
     }
     logDisk.lookAgain();
