@@ -1,27 +1,29 @@
 package dev.etcdj.core.agent;
 
-/// Something with work of its own that one thread at a time drives: a real thread
-/// ([AgentRunner]) in a member, the scheduler in a simulation.
+/// A loop that one thread at a time runs, one iteration per call. In a server, an [AgentRunner]
+/// calls it; in a simulation, the scheduler does.
 public interface Agent {
-  /// Name of the thread.
+  /// Returns the name of the agent's thread.
   String name();
 
   /// Does a bounded amount of work without waiting for input.
   ///
-  /// @return whether it did anything; then it is called again before any wait
+  /// @return whether it did any work; if so, it is called again before the thread sleeps
   boolean doWork();
 
-  /// Does a turn on a borrowed thread. It stops before any work that may take long.
+  /// Runs one iteration on a thread other than the agent's own. It stops before any work that may
+  /// take long.
   default boolean doShortWork() {
     return doWork();
   }
 
-  /// Whether the next turn may take long after all. Then no thread but the agent's own does it.
+  /// Returns whether the next iteration may take long. If so, only the agent's own thread runs it.
   default boolean isNextTurnLong() {
     return false;
   }
 
-  /// Nanoseconds until there is work without a wake-up, [Long#MAX_VALUE] for none.
+  /// Returns the nanoseconds until the agent must run even without a wake-up, or [Long#MAX_VALUE]
+  /// if it has no scheduled work.
   default long nanosUntilDue() {
     return Long.MAX_VALUE;
   }

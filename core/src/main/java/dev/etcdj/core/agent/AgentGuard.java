@@ -3,33 +3,34 @@ package dev.etcdj.core.agent;
 import dev.etcdj.proto.check.Check;
 import org.jspecify.annotations.Nullable;
 
-/// Lets what belongs to an agent assert that it is used inside the agent. That is not a question of
-/// a fixed thread: an agent is driven by its own, or by others one at a time
+/// Asserts that an agent's state is used only while the agent runs. A check for one fixed thread
+/// would not work, because other threads may also run the agent, one at a time
 /// ([AgentRunner#invoke]).
 public final class AgentGuard {
-  private final String wrongThread;
+  private final String violationMessage;
 
-  /// The thread inside. Not volatile, and yet no thread is ever wrong about itself: it alone
-  /// writes its own name here, and takes it away before it leaves.
-  private @Nullable Thread inside;
+  /// The thread that is running the agent. The field need not be volatile: a thread stores only
+  /// itself here and clears the field before it leaves, so it never finds itself here by mistake.
+  private @Nullable Thread owner;
 
-  /// @param agent name of the agent, as in `@OwnedBy`
+  /// @param agent the name of the agent, as in `@OwnedBy`
   public AgentGuard(String agent) {
-    this.wrongThread = "used outside of " + agent;
+    this.violationMessage = "used outside of " + agent;
   }
 
-  /// The current thread begins a turn of the agent.
+  /// Records that the current thread starts an iteration of the agent.
   public void enter() {
-    inside = Thread.currentThread();
+    owner = Thread.currentThread();
   }
 
-  /// The turn is over.
+  /// Records that the iteration has ended.
   public void leave() {
-    inside = null;
+    owner = null;
   }
 
-  /// @throws dev.etcdj.proto.check.InvariantViolation unless the current thread is inside
+  /// @throws dev.etcdj.proto.check.InvariantViolation if the current thread is not running the
+  ///     agent
   public void check() {
-    Check.that(inside == Thread.currentThread(), wrongThread);
+    Check.that(owner == Thread.currentThread(), violationMessage);
   }
 }

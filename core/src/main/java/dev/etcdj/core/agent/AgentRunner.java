@@ -4,29 +4,31 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 
-/// Drives one [Agent] on a platform thread of its own. Sleeps while the agent has nothing to do;
-/// [#wake] costs a system call only when the thread really sleeps. Meanwhile another thread may
-/// do the agent's work itself ([#invoke], as with Agrona's invokers).
+/// Runs one [Agent] on a dedicated platform thread, which sleeps while the agent has no work.
+/// [#wake] makes a system call only if the thread is asleep. While it sleeps, another thread may
+/// run the agent with [#invoke]. That thread is called the invoker, as in Agrona.
 ///
-/// Invariant: at most one thread is inside the agent; what one did there, the next one sees.
+/// Invariant: at most one thread runs the agent at a time, and it sees all writes of the threads
+/// that ran the agent before.
 public final class AgentRunner implements AutoCloseable {
-  /// Its thread is in the agent, or about to look.
+  /// The agent's own thread is running the agent, or is about to check for work.
   private static final int RUNNING = 0;
 
-  /// Like [#RUNNING], and there may be work that it has not seen.
+  /// Like [#RUNNING], but there may be new work that the thread has not seen.
   private static final int WOKEN = 1;
 
   private static final int PARKED = 2;
 
-  /// An invoker, another thread than its own, is in the agent.
+  /// An invoker is running the agent.
   private static final int INVOKED = 3;
 
-  /// Like [#INVOKED], and there may be work that the invoker has not seen.
+  /// Like [#INVOKED], but there may be new work that the invoker has not seen.
   private static final int INVOKED_AND_WOKEN = 4;
 
-  private static final int MAX_INVOKER_TURNS = 4;
+  private static final int MAX_INVOKER_ITERATIONS = 4;
 
-  /// The agent and this read the clock one after the other, so one moment comes out as two.
+  /// The tolerance for comparing deadlines. The agent and the runner read the clock separately, so
+  /// they compute slightly different values for the same deadline.
   private static final long CLOCK_SLACK_NANOS = 100_000;
 
   private final Agent agent;
@@ -39,7 +41,7 @@ public final class AgentRunner implements AutoCloseable {
   private volatile boolean waitsForInvoker;
   private volatile long parkedUntilNanos;
 
-  /// @param onFailure receives what `doWork` threw; the thread has ended by then
+  /// @param onFailure receives any exception that the agent throws; the agent does not run again
   public AgentRunner(Agent agent, Consumer<Throwable> onFailure) {
     this.agent = agent;
     this.onFailure = onFailure;
@@ -50,11 +52,11 @@ public final class AgentRunner implements AutoCloseable {
     thread.start();
   }
 
-  /// Makes the agent look for work. Any thread; never blocks.
+  /// Makes the agent check for work. Thread-safe, and never blocks.
   public void wake() {
     while (true) {
-      int now = state.get();
-      switch (now) {
+      int current = state.get();
+      switch (current) {
         case WOKEN, INVOKED_AND_WOKEN -> {
           return;
         }
@@ -64,8 +66,8 @@ public final class AgentRunner implements AutoCloseable {
           }
         }
         default -> {
-          if (state.compareAndSet(now, WOKEN)) {
-            if (now == PARKED) {
+          if (state.compareAndSet(current, WOKEN)) {
+            if (current == PARKED) {
               LockSupport.unpark(thread);
             }
             return;
@@ -75,28 +77,29 @@ public final class AgentRunner implements AutoCloseable {
     }
   }
 
-  /// Does a few turns of the agent's work on the calling thread if the agent's own sleeps, else
-  /// wakes it: for small work this spares two switches between threads. Any thread but the agent's.
+  /// Runs a few iterations of the agent on the calling thread if the agent's thread is asleep, and
+  /// otherwise wakes that thread. For a small amount of work this saves two context switches. Any
+  /// thread except the agent's own may call it.
   public void invoke() {
     if (!state.compareAndSet(PARKED, INVOKED)) {
       wake();
       return;
     }
-    boolean more = true;
+    boolean hasMoreWork = true;
     Throwable failed = null;
     try {
-      for (int turn = 0;
-          more && !closing && turn < MAX_INVOKER_TURNS && !agent.isNextTurnLong();
-          turn++) {
-        // What another thread has brought meanwhile is done here too.
-        more = agent.doShortWork() || state.compareAndSet(INVOKED_AND_WOKEN, INVOKED);
+      for (int iteration = 0;
+          hasMoreWork && !closing && iteration < MAX_INVOKER_ITERATIONS && !agent.isNextTurnLong();
+          iteration++) {
+        // The invoker also handles work that other threads have added in the meantime.
+        hasMoreWork = agent.doShortWork() || state.compareAndSet(INVOKED_AND_WOKEN, INVOKED);
       }
-      more = more || closing || isDueSooner();
+      hasMoreWork = hasMoreWork || closing || isDueSooner();
     } catch (Throwable failure) {
       closing = true;
       failed = failure;
     }
-    if (more || closing || !state.compareAndSet(INVOKED, PARKED)) {
+    if (hasMoreWork || closing || !state.compareAndSet(INVOKED, PARKED)) {
       state.set(WOKEN);
       LockSupport.unpark(thread);
     } else if (waitsForInvoker) {
@@ -127,12 +130,12 @@ public final class AgentRunner implements AutoCloseable {
     }
   }
 
-  /// Waits for an invoker to leave.
+  /// Sets the state to [#RUNNING], after waiting for any invoker to finish.
   private void enter() {
     while (true) {
-      int now = state.get();
-      if (now < INVOKED) {
-        if (state.compareAndSet(now, RUNNING)) {
+      int current = state.get();
+      if (current < INVOKED) {
+        if (state.compareAndSet(current, RUNNING)) {
           return;
         }
       } else {
@@ -163,7 +166,8 @@ public final class AgentRunner implements AutoCloseable {
     }
   }
 
-  /// Ends the thread after the work in hand, also an invoker's, and waits for it.
+  /// Stops the thread and waits for it to exit. Work in progress finishes first, including that of
+  /// an invoker.
   @Override
   public void close() {
     closing = true;

@@ -4,22 +4,22 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.function.Consumer;
 
-/// The threads that drive a member's agents. Stopped in the reverse order of their start.
+/// The threads that run a member's agents. They are stopped in the reverse order of their start.
 public final class AgentThreads implements AutoCloseable {
-  /// A system property. With `false`, only an agent's own thread does its work: each
-  /// [Wakeup#invoke] is a plain wake-up.
+  /// The name of a system property. If it is `false`, each agent runs only on its own thread, and
+  /// [Wakeup#invoke] only wakes that thread.
   static final String BORROW_THREADS = "etcdj.borrowThreads";
 
   private final boolean borrowsThreads = !"false".equals(System.getProperty(BORROW_THREADS));
   private final Consumer<Throwable> onFailure;
   private final Deque<AgentRunner> runners = new ArrayDeque<>();
 
-  /// @param onFailure told when an agent threw; its thread has ended
+  /// @param onFailure receives any exception that an agent throws; that agent does not run again
   public AgentThreads(Consumer<Throwable> onFailure) {
     this.onFailure = onFailure;
   }
 
-  /// Gives `agent` a thread and lets `wakeup` wake it.
+  /// Starts a thread for `agent` and connects `wakeup` to it.
   public void drive(Agent agent, Wakeup wakeup) {
     AgentRunner runner = new AgentRunner(agent, onFailure);
     if (borrowsThreads) {

@@ -3,19 +3,20 @@ package dev.etcdj.core.agent;
 import java.util.List;
 import java.util.function.BooleanSupplier;
 
-/// Does an agent's work and, when that was little, goes on with the work it has made for the next
-/// agents, on the same thread: a lone request is then not handed from thread to thread. When there
-/// was much to do, the others are woken as usual, so that all of them work at once.
+/// Runs an agent and, under light load, also runs the downstream agents that it has woken, on the
+/// same thread. A single request then needs no context switches. Under heavy load the downstream
+/// agents are woken as usual, so that they all work in parallel.
 public final class ChainedAgent implements Agent {
   private final Agent first;
-  private final BooleanSupplier little;
+  private final BooleanSupplier lightLoad;
   private final List<Wakeup> next;
 
-  /// @param little whether the last turn of `first` was short and nothing waits for the next one
-  /// @param next the agents that follow, in the order in which work passes through them
-  public ChainedAgent(Agent first, BooleanSupplier little, List<Wakeup> next) {
+  /// @param lightLoad returns whether the last iteration of `first` was short and left no work
+  ///     queued
+  /// @param next the downstream agents, in the order in which work passes through them
+  public ChainedAgent(Agent first, BooleanSupplier lightLoad, List<Wakeup> next) {
     this.first = first;
-    this.little = little;
+    this.lightLoad = lightLoad;
     this.next = List.copyOf(next);
   }
 
@@ -34,15 +35,15 @@ public final class ChainedAgent implements Agent {
     for (Wakeup wakeup : next) {
       wakeup.hold();
     }
-    boolean here = false;
+    boolean runInline = false;
     try {
       boolean worked = first.doWork();
-      here = little.getAsBoolean();
+      runInline = lightLoad.getAsBoolean();
       return worked;
     } finally {
-      // The later ones are still held while an earlier one is invoked.
+      // While one agent is invoked, the wake-ups of the later agents are still deferred.
       for (Wakeup wakeup : next) {
-        wakeup.release(here);
+        wakeup.release(runInline);
       }
     }
   }

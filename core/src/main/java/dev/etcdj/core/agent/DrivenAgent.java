@@ -1,4 +1,4 @@
 package dev.etcdj.core.agent;
 
-/// An agent, with the [Wakeup] that its driver must connect.
+/// An agent and its [Wakeup]. The code that runs the agent must connect the wake-up.
 public record DrivenAgent(Agent agent, Wakeup wakeup) {}

@@ -3,7 +3,7 @@ package dev.etcdj.core.agent;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 
-/// An agent made of functions, for work of a class that knows nothing of this module.
+/// Adapts two functions to [Agent], for a class that does not depend on this module.
 public record FunctionAgent(String name, BooleanSupplier work, LongSupplier due) implements Agent {
   @Override
   public boolean doWork() {

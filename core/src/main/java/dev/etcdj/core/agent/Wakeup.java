@@ -2,34 +2,34 @@ package dev.etcdj.core.agent;
 
 import org.jspecify.annotations.Nullable;
 
-/// Wakes an agent whose runner does not exist yet when the agent is made: parts are handed this,
-/// and it is connected once the runner stands. A wake-up before that is not lost, because a runner
-/// looks for work when it starts.
+/// Wakes an agent. Components receive this object before the agent's runner exists, and it is
+/// connected to the runner later. An earlier wake-up is not lost, because a runner checks for work
+/// when it starts.
 ///
-/// A thread may hold back the wake-ups that its own work causes and then decide how to pass them
-/// on ([ChainedAgent]).
+/// A thread may defer the wake-ups that it causes, and then decide whether to wake the agent or to
+/// run it inline ([ChainedAgent]).
 public final class Wakeup implements Runnable {
-  // Written once while the member is put together, read by any thread.
+  // Written once while the member is assembled, read by any thread.
   private volatile Runnable target = () -> {};
   private volatile Runnable invoke = () -> {};
 
-  // Written by the holding thread, read by any thread.
+  // The thread whose wake-ups are deferred. Written by that thread, read by any thread.
   private volatile @Nullable Thread holder;
 
-  /// Used by the holding thread alone.
-  private boolean heldBack;
+  /// Whether a wake-up was deferred. Only the `holder` thread uses this field.
+  private boolean deferred;
 
-  /// Passes wake-ups on to a runner from now on.
+  /// Forwards all later wake-ups and invocations to `runner`.
   public void connect(AgentRunner runner) {
     connect(runner::wake, runner::invoke);
   }
 
-  /// Passes wake-ups on to whatever drives the agent, which no other thread may invoke.
+  /// Forwards wake-ups to `driver`. [#invoke] then only wakes the agent, and never runs it inline.
   public void connect(Runnable driver) {
     connect(driver, driver);
   }
 
-  /// Passes wake-ups and invocations on to a driver that stands for a runner.
+  /// Forwards wake-ups and invocations to separate callbacks, which take the place of a runner.
   public void connect(Runnable onWake, Runnable onInvoke) {
     target = onWake;
     invoke = onInvoke;
@@ -37,34 +37,37 @@ public final class Wakeup implements Runnable {
 
   @Override
   public void run() {
-    pass(target);
+    deliver(target);
   }
 
-  /// Has the current thread do the agent's work, if the agent sleeps; else wakes it. For work that
-  /// is known to be small.
+  /// Runs the agent on the current thread if the agent is asleep, and otherwise wakes it. Use it
+  /// only for work that is known to be short.
   public void invoke() {
-    pass(invoke);
+    deliver(invoke);
   }
 
-  private void pass(Runnable to) {
+  private void deliver(Runnable action) {
     if (holder == Thread.currentThread()) {
-      heldBack = true;
+      deferred = true;
     } else {
-      to.run();
+      action.run();
     }
   }
 
-  /// Holds back the wake-ups of the current thread until [#release]. One thread at a time.
+  /// Defers the wake-ups that the current thread causes until [#release]. Only one thread at a time
+  /// may do so.
   void hold() {
     holder = Thread.currentThread();
   }
 
-  /// @param here whether the current thread does the work itself, if it can
-  void release(boolean here) {
+  /// Delivers the deferred wake-up, if there is one.
+  ///
+  /// @param runInline whether the current thread should run the agent itself, if it can
+  void release(boolean runInline) {
     holder = null;
-    if (heldBack) {
-      heldBack = false;
-      (here ? invoke : target).run();
+    if (deferred) {
+      deferred = false;
+      (runInline ? invoke : target).run();
     }
   }
 }
