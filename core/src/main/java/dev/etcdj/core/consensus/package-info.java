@@ -1,7 +1,8 @@
-/// Takes requests into the Raft log, and confirms linearizable reads.
+/// Appends requests to the Raft log, and confirms linearizable reads.
 ///
 /// To follow a write, read `propose` (builds the entry and waits for its result), then `raftnode`
-/// (the Raft loop). The package `read` implements ReadIndex, and `peer` declares the network.
+/// (the Raft loop). The package `read` implements ReadIndex, and `peer` declares the interfaces to
+/// the other members.
 ///
 /// | thread | does |
 /// |---|---|

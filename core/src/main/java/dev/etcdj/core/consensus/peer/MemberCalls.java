@@ -8,28 +8,28 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/// Calls another member on a route that etcd-j adds to etcd's peer protocol. Any thread; never
+/// Calls another member on a route that etcd-j adds to etcd's peer protocol. Thread-safe, and never
 /// blocks.
 ///
-/// A query names its receiver, because a URL may have passed to another member or cluster:
+/// A query identifies its receiver, because another member or cluster may have taken over the URL:
 ///
 /// ```
-/// query = cluster ID, ID of the member that is asked, arguments     8 bytes each, big-endian
+/// query = cluster ID, ID of the receiving member, arguments     8 bytes each, big-endian
 /// ```
 public record MemberCalls(Membership membership, PeerCalls peers) {
-  /// How a call has ended.
+  /// The outcome of a call.
   public sealed interface Reply {}
 
   /// The member has served the call.
   public record Served(ByteBuffer body) implements Reply {}
 
-  /// The member does not have the route: it is etcd, or an earlier release.
+  /// The member does not have the route, because it runs etcd or an earlier release of etcd-j.
   public record Unsupported() implements Reply {}
 
   /// @param status the HTTP status of a refusal, or 0 if no URL has responded in time
   public record Failed(int status) implements Reply {}
 
-  /// The voters without this member.
+  /// Returns all voters except this member.
   public List<Member> otherVoters() {
     return membership.members().stream()
         .filter(member -> !member.learner() && member.id() != membership.self())
@@ -59,8 +59,8 @@ public record MemberCalls(Membership membership, PeerCalls peers) {
                 }));
   }
 
-  /// Posts a query, which the member passes to [#serve]. A query changes nothing, so it is
-  /// repeatable.
+  /// Posts a query, which the receiver passes to [#serve]. A query changes nothing, so it is safe
+  /// to send it again.
   public void query(
       Member to, String path, List<Long> arguments, long timeoutNanos, Consumer<Reply> done) {
     ByteBuffer query = ByteBuffer.allocate(queryBytes(arguments.size()));
@@ -69,26 +69,26 @@ public record MemberCalls(Membership membership, PeerCalls peers) {
     repeatable().post(to, path, query.array(), timeoutNanos, done);
   }
 
-  /// Responds to a query, with 400 if it is malformed or not meant for this member.
+  /// Responds to a query. The status is 400 if the query is malformed or meant for another member.
   ///
-  /// @param handler gets the arguments, and returns the response, or null for 503
+  /// @param handler receives the arguments and returns the response body, or null for status 503
   public void serve(
       byte[] request,
       int arguments,
-      PeerCalls.Answer answer,
+      PeerCalls.Answer callback,
       Function<ByteBuffer, byte @Nullable []> handler) {
     ByteBuffer query = ByteBuffer.wrap(request);
     if (request.length != queryBytes(arguments)
         || query.getLong() != membership.clusterId()
         || query.getLong() != membership.self()) {
-      answer.done(400, new byte[0]);
+      callback.done(400, new byte[0]);
       return;
     }
     byte[] response = handler.apply(query);
     if (response == null) {
-      answer.done(503, new byte[0]);
+      callback.done(503, new byte[0]);
     } else {
-      answer.done(200, response);
+      callback.done(200, response);
     }
   }
 

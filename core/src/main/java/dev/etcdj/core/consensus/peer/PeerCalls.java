@@ -2,37 +2,37 @@ package dev.etcdj.core.consensus.peer;
 
 import java.util.List;
 
-/// Posts to another member's peer port. Never blocks.
+/// Sends HTTP POST requests to another member's peer port. No method blocks.
 ///
 /// A request arrives at most once, possibly after the call has failed or timed out.
 @FunctionalInterface
 public interface PeerCalls {
-  /// @param peerUrls all URLs of the member; any that works is used
-  /// @param timeoutNanos after which the answer no longer matters
-  void post(List<String> peerUrls, String path, byte[] body, long timeoutNanos, Answer answer);
+  /// @param peerUrls all URLs of the member; the call uses any one that works
+  /// @param timeoutNanos how long the caller waits for the response
+  void post(List<String> peerUrls, String path, byte[] body, long timeoutNanos, Answer callback);
 
-  /// Returns calls for requests that do no harm when they arrive twice or out of order. Such a
-  /// request may be sent again when its connection breaks.
+  /// Returns a variant for requests that do no harm when they arrive twice or out of order. It may
+  /// send a request again when the connection breaks.
   default PeerCalls repeatable() {
     return this;
   }
 
-  /// Returns calls that wait for a connection in a second queue, so that a backlog of them does not
-  /// delay other calls of the same path.
+  /// Returns a variant whose requests wait for a connection in a second queue, so that a backlog of
+  /// them does not delay other requests to the same path.
   default PeerCalls inSecondQueue() {
     return this;
   }
 
-  /// Receives the one answer, on any thread. Must not block.
+  /// Receives the response to a call. It is called once, on any thread, and must not block.
   @FunctionalInterface
   interface Answer {
-    /// @param status HTTP status, 0 when there was no answer
+    /// @param status the HTTP status, or 0 if there was no response
     void done(int status, byte[] body);
   }
 
   /// Serves the requests that other members post to one path. Must not block.
   @FunctionalInterface
   interface Handler {
-    void serve(byte[] body, Answer answer);
+    void serve(byte[] body, Answer callback);
   }
 }

@@ -2,22 +2,23 @@ package dev.etcdj.core.consensus.propose;
 
 import java.util.concurrent.atomic.AtomicLong;
 
-/// How long apply takes for an entry, of late. Measured by the apply loop, read by any thread.
+/// A moving average of the time to apply one entry. The apply loop updates it, and any thread may
+/// read it.
 final class ApplyPace {
-  /// So many entries make the mean.
-  private static final int RECENT = 16;
+  /// The approximate number of recent entries that the average covers.
+  private static final int WINDOW_ENTRIES = 16;
 
-  /// Even an entry after ones that took no time counts up to this.
-  private static final long SHORT_NANOS = 10_000;
+  /// A sample up to this length always counts in full, even if the average is 0.
+  private static final long MIN_CAP_NANOS = 10_000;
 
   private final AtomicLong meanNanos = new AtomicLong();
 
-  /// One more entry is applied. A single one that met a pause of the machine says little about the
-  /// next, so it counts for no more than a few of those before it.
+  /// Adds the time of one entry. The sample is capped at a few times the average, because one entry
+  /// that was delayed by a pause of the machine says little about the next ones.
   void took(long nanos) {
     long mean = meanNanos.getPlain();
-    long counted = Math.min(nanos, 4 * mean + SHORT_NANOS);
-    meanNanos.setRelease(mean + (counted - mean) / RECENT);
+    long capped = Math.min(nanos, 4 * mean + MIN_CAP_NANOS);
+    meanNanos.setRelease(mean + (capped - mean) / WINDOW_ENTRIES);
   }
 
   long meanNanos() {

@@ -1,34 +1,36 @@
 package dev.etcdj.core.consensus.propose;
 
-/// Which members this one has been in touch with, and since when.
+/// Reports which members are connected to this one, since when, and what is known about them.
 @FunctionalInterface
 public interface Connections {
-  /// Nano-clock reading since when the connection to `id` stands without a break, 0 when it does
-  /// not.
+  /// Returns the time since which the connection to `id` has been active without interruption, in
+  /// nanoseconds of the monotonic clock. Returns 0 if there is no active connection.
   long activeSince(long id);
 
-  /// False if `id`, which may be this member, is known to be unable to serve. A bare transport
-  /// knows of no such member.
+  /// Returns false if member `id`, which may be this member, is known to be unable to serve
+  /// requests. The default returns true, because a transport alone has no health information.
   default boolean canServe(long id) {
     return true;
   }
 
-  /// Whether the learner `id` has said that it is a replica.
+  /// Returns whether the learner `id` has reported that it is a replica.
   default boolean isReplica(long id) {
     return false;
   }
 
-  /// Whether the learner `id` has said that it is no replica.
+  /// Returns whether the learner `id` has reported that it is not a replica.
   default boolean isPlainLearner(long id) {
     return true;
   }
 
-  /// How many learners are not counted against `--max-learners`, as replicas.
+  /// Returns the number of learners that count as replicas, to which `--max-learners` does not
+  /// apply.
   default int uncountedLearners() {
     return 0;
   }
 
-  /// The most learners that the cluster may have after an addition, replicas included.
+  /// Returns the maximum number of learners, including replicas, that the cluster may have after an
+  /// addition.
   default int learnerLimit(int maxLearners) {
     return Math.clamp(
         (long) maxLearners + uncountedLearners(), Integer.MIN_VALUE, Integer.MAX_VALUE);

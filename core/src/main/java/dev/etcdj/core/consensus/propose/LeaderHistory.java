@@ -3,14 +3,15 @@ package dev.etcdj.core.consensus.propose;
 import dev.etcdj.core.consensus.raftnode.RaftView;
 import java.util.function.LongSupplier;
 
-/// When this member last became leader and since when none is known: what the outcome of a
-/// timed-out request depends on (KV-25, KV-26). Written by the raft loop, read by any thread.
+/// Records when this member last became leader, and since when it has known no leader. These times
+/// decide which error a timed-out request gets (KV-25, KV-26). The Raft loop writes them, and any
+/// thread may read them.
 public final class LeaderHistory {
   private static final long NEVER = Long.MIN_VALUE;
 
   private final LongSupplier nanoClock;
   private boolean leading;
-  // Both read by the thread that expires requests.
+  // The volatile fields are also read by other threads, such as the one that expires requests.
   private volatile long becameLeaderNanos = NEVER;
   private volatile long leaderlessSinceNanos;
   private volatile boolean leaderless = true;
@@ -21,7 +22,7 @@ public final class LeaderHistory {
     this.leaderlessSinceNanos = nanoClock.getAsLong();
   }
 
-  /// Raft loop, after each change of leader or role.
+  /// Records a change of leader or role. Runs on the Raft loop.
   public void changed(RaftView view) {
     if (view.isLeader() && !leading) {
       becameLeaderNanos = nanoClock.getAsLong();
@@ -36,17 +37,18 @@ public final class LeaderHistory {
     }
   }
 
-  /// Whether a leader was known at some time in the last `windowNanos`.
+  /// Returns whether a leader was known at some time in the last `windowNanos`.
   boolean knewLeaderWithin(long windowNanos) {
     return hasHadLeader && !leaderlessSince(nanoClock.getAsLong() - windowNanos);
   }
 
-  /// Whether no leader was known from `startNanos` until now.
+  /// Returns whether no leader was known from `startNanos` until now.
   boolean leaderlessSince(long startNanos) {
     return leaderless && leaderlessSinceNanos - startNanos <= 0;
   }
 
-  /// Whether `startNanos` lies in the `windowNanos` before this member last became leader.
+  /// Returns whether `startNanos` is within the `windowNanos` before this member last became
+  /// leader.
   boolean startedBeforeElection(long startNanos, long windowNanos) {
     long became = becameLeaderNanos;
     return became != NEVER && startNanos - became < 0 && startNanos - (became - windowNanos) > 0;

@@ -9,30 +9,31 @@ import dev.etcdj.proto.status.RpcError;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
-/// One request on its way through raft. Whoever takes it out of [Waiters] answers it, so it is
-/// answered once, whatever comes first: its entry, its deadline, the client's cancel, the stop.
+/// A request that waits for its entry to be committed and applied. It ends when the entry is
+/// applied, the deadline passes, the client cancels, or the member stops. Only the thread that
+/// removes it from [Waiters] may complete it, so it completes at most once.
 public final class Proposal implements LocalProposals.Taken, ProposalListener {
   private final Waiters waiters;
   private final @Nullable Command command;
   private final ProposalCallback callback;
   final long startNanos;
-  // Set before the proposal becomes visible in the waiters.
+  // Set before other threads can find the proposal in the waiters.
   long id;
-  // 0 for any; else the only term in which it is right. Set before the proposal is handed to raft.
+  // The only term in which it may be proposed, or 0 for any term. Set before Raft receives it.
   long onlyInTerm;
 
-  // Set before the entry is handed to raft, from where the apply loop gets the entry.
+  // Set before Raft receives the entry. The apply loop gets the entry from Raft, so it sees this.
   byte[] data = NO_DATA;
 
   private static final byte[] NO_DATA = new byte[0];
   private static final long UNKNOWN = Long.MAX_VALUE;
 
-  /// In which raft was given it, 0 before, `UNKNOWN` once nobody can tell any more. Written by the
-  /// raft loop, read by the apply loop: entries of a later term come from one to the other after
-  /// what was written in this term.
+  /// The term in which Raft accepted this proposal; 0 until then, and `UNKNOWN` once its outcome
+  /// cannot be determined. The Raft loop writes it and the apply loop reads it. It need not be
+  /// volatile, because the Raft loop passes on the entries of a later term only after this write.
   private long term;
 
-  // Written by the caller, read by the raft loop.
+  // Written by the caller, read by the Raft loop.
   private volatile boolean abandoned;
 
   Proposal(Waiters waiters, @Nullable Command command, ProposalCallback callback, long startNanos) {
@@ -42,27 +43,28 @@ public final class Proposal implements LocalProposals.Taken, ProposalListener {
     this.startNanos = startNanos;
   }
 
-  /// Nobody wants the answer any more. The entry may still be applied (KV-28). Any thread.
+  /// Stops waiting for the result. The entry may still be applied (KV-28). Thread-safe.
   public void cancel() {
     waiters.remove(this);
   }
 
-  /// As [#cancel], for a caller that still wants to know when an entry that raft has is done with.
+  /// Like [#cancel], but if Raft has already accepted the proposal, the callback still receives the
+  /// result.
   ///
-  /// @return true if raft did not have it, and the callback will not be called
+  /// @return true if Raft had not accepted the proposal; the callback is then not called
   public boolean abandon() {
     abandoned = true;
-    // An outdated term only ends the caller's wait early.
+    // A stale read of `term` is harmless: the caller only stops waiting early.
     return term == 0 && waiters.remove(this);
   }
 
-  void refuse(EtcdException why) {
+  void refuse(EtcdException cause) {
     if (waiters.remove(this)) {
-      callback.done(new ApplyResult.Refused(why));
+      callback.done(new ApplyResult.Refused(cause));
     }
   }
 
-  /// KV-27
+  /// Fails the proposal with "raft proposal dropped" (KV-27).
   @Override
   public void dropped() {
     refuse(RpcError.PROPOSAL_DROPPED.exception());
@@ -81,27 +83,28 @@ public final class Proposal implements LocalProposals.Taken, ProposalListener {
     return true;
   }
 
-  /// It is on its way to raft once more. Apply loop.
+  /// Clears the term before the proposal is submitted to Raft again. Runs on the apply loop.
   void again() {
     term = 0;
   }
 
-  /// Its entry may have been applied without being seen here. Apply loop.
+  /// Records that a snapshot may have covered the entry, so this member cannot know whether it was
+  /// applied. Runs on the apply loop.
   void outcomeUnknown() {
     if (term != 0) {
       term = UNKNOWN;
     }
   }
 
-  /// Whether it can never be committed, given that an entry of `begun` is applied and its own is
-  /// not. Apply loop.
+  /// Returns whether this proposal can never be committed, given that an entry of term `begun` has
+  /// been applied and this proposal's entry has not. Runs on the apply loop.
   boolean isLostIn(long begun) {
     return term != 0 && term < begun;
   }
 
   @Override
   public @Nullable Command commandOf(byte[] entryData) {
-    // On the leader it is the very array, elsewhere one that has been to the leader and back.
+    // On the leader this is the same array. On a follower it is a copy that the leader sent back.
     return Arrays.equals(entryData, data) ? command : null;
   }
 

@@ -22,13 +22,13 @@ import java.util.function.LongFunction;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
-/// Hands requests to raft and their results back. Any thread; nothing here blocks.
+/// Submits requests to Raft and returns their results. Thread-safe, and never blocks.
 ///
-/// Admission decides whether a client's request gets here. The waiters and raft's queue are bounded
-/// as well: when one is full, the result is `too many requests` and nothing is proposed.
+/// Admission control decides whether a client's request gets here. [Waiters] and Raft's queue are
+/// also bounded: if either is full, the request fails with `too many requests` and is not proposed.
 public final class Proposer {
-  /// @param maxRequestBytes most bytes of an encoded entry (KV-118)
-  /// @param timeoutNanos how long a proposal waits (KV-25)
+  /// @param maxRequestBytes the maximum size of an encoded entry (KV-118)
+  /// @param timeoutNanos how long a proposal waits for its result (KV-25)
   public record Limits(int maxRequestBytes, long timeoutNanos, long electionTimeoutNanos) {}
 
   static final long SWEEP_NANOS = 200_000_000L;
@@ -63,34 +63,43 @@ public final class Proposer {
     this.nanoClock = nanoClock;
   }
 
-  /// Begins to expire proposals from `timers`.
+  /// Schedules the periodic task that times out proposals.
   public void start(Timers timers) {
     timers.every(SWEEP_NANOS, this::expire);
   }
 
-  /// Proposes a request whose wire form is at hand.
+  /// Proposes a request that is already serialized.
   ///
-  /// @param command what `body` says, or null to have it decoded at apply
-  /// @param field its field in `InternalRaftRequest`
-  /// @param who asks; apply checks his permissions again
+  /// @param command the decoded form of `body`, or null to decode it when the entry is applied
+  /// @param field the request's field number in `InternalRaftRequest`
+  /// @param principal the caller, whose permissions are checked again when the entry is applied
   public Proposal propose(
-      @Nullable Command command, int field, byte[] body, AuthInfo who, ProposalCallback callback) {
-    return propose(command, field, body, who, 0, callback);
+      @Nullable Command command,
+      int field,
+      byte[] body,
+      AuthInfo principal,
+      ProposalCallback callback) {
+    return propose(command, field, body, principal, 0, callback);
   }
 
-  /// Proposes what this member decides as the leader of `term`. It is dropped if another term
-  /// begins before it is in the log: the next leader may know better, as of a lease that was
-  /// renewed since.
+  /// Proposes a decision that this member has made as the leader of `term`. The proposal is dropped
+  /// if another term begins before it is in the log, because the next leader may have newer
+  /// information. For example, a lease may have been renewed in the meantime.
   public Proposal proposeAsLeader(
-      Command command, int field, byte[] body, AuthInfo who, long term, ProposalCallback callback) {
-    return propose(command, field, body, who, term, callback);
+      Command command,
+      int field,
+      byte[] body,
+      AuthInfo principal,
+      long term,
+      ProposalCallback callback) {
+    return propose(command, field, body, principal, term, callback);
   }
 
   private Proposal propose(
       @Nullable Command command,
       int field,
       byte[] body,
-      AuthInfo who,
+      AuthInfo principal,
       long onlyInTerm,
       ProposalCallback callback) {
     Proposal proposal = new Proposal(waiters, command, callback, nanoClock.getAsLong());
@@ -99,7 +108,7 @@ public final class Proposer {
     if (refusal != null) {
       return refused(proposal, refusal, callback);
     }
-    byte[] data = EntryEncoder.encode(field, body, proposal.id, who);
+    byte[] data = EntryEncoder.encode(field, body, proposal.id, principal);
     proposal.data = data;
     if (data.length > limits.maxRequestBytes()) {
       proposal.refuse(RpcError.REQUEST_TOO_LARGE.exception());
@@ -110,14 +119,14 @@ public final class Proposer {
     return proposal;
   }
 
-  /// Proposes a request that the member makes itself, on behalf of nobody.
+  /// Proposes an internal request of this member, without a user.
   public Proposal propose(int field, MessageLite request, ProposalCallback callback) {
     return propose(null, field, request.toByteArray(), AuthInfo.NONE, callback);
   }
 
-  /// Proposes a change of the members.
+  /// Proposes a membership change.
   ///
-  /// @param change makes the change that carries the given request id
+  /// @param change builds the change for the given request ID
   public Proposal proposeConfChange(LongFunction<ConfChange> change, ProposalCallback callback) {
     Proposal proposal = new Proposal(waiters, null, callback, nanoClock.getAsLong());
     EtcdException refusal = register(proposal);
@@ -131,10 +140,12 @@ public final class Proposer {
     return proposal;
   }
 
-  /// A leader's first entry of `term` is applied. What was proposed in an earlier term and is not
-  /// applied by now never will be: only that term's leader could append it, and its entry would
-  /// have to come before this one. So it is safe to propose it again, at once instead of having the
-  /// client wait for the time limit and wonder. Apply loop.
+  /// Resubmits the proposals that were lost in a leader change. Runs on the apply loop, after the
+  /// first entry of `term` has been applied.
+  ///
+  /// A proposal of an earlier term that has not been applied by then never will be: only the leader
+  /// of that term could append it, and its entry would precede this one. It is therefore safe to
+  /// propose it again, which saves the client a timeout with an unknown outcome.
   public void termBegan(long term) {
     waiters.forEach(
         proposal -> {
@@ -144,7 +155,8 @@ public final class Proposer {
         });
   }
 
-  /// A change of the members is left to who wants it: others may have changed them meanwhile.
+  /// Resubmits a proposal. A membership change is dropped instead and its caller decides whether to
+  /// retry, because the membership may have changed in the meantime.
   private void proposeAgain(Proposal proposal) {
     proposal.again();
     if (proposal.data.length == 0) {
@@ -155,18 +167,19 @@ public final class Proposer {
     }
   }
 
-  /// Raises NOSPACE for this member (KV-120, KV-122), then runs `then`, whatever came of it.
+  /// Raises the NOSPACE alarm for this member (KV-120, KV-122). Then it runs `then`, whether or not
+  /// the proposal has succeeded.
   public void raiseNoSpace(Runnable then) {
     AlarmRequest request = Commands.activateNoSpace(membership.self());
     var _ = propose(InternalRaftRequest.ALARM_FIELD_NUMBER, request, _ -> then.run());
   }
 
-  private Proposal refused(Proposal proposal, EtcdException why, ProposalCallback callback) {
-    callback.done(new ApplyResult.Refused(why));
+  private Proposal refused(Proposal proposal, EtcdException cause, ProposalCallback callback) {
+    callback.done(new ApplyResult.Refused(cause));
     return proposal;
   }
 
-  /// Whether the member is stopping, so that nothing is proposed any more.
+  /// Returns whether the member is stopping and refuses new proposals.
   public boolean isStopped() {
     return stopped;
   }
@@ -178,31 +191,31 @@ public final class Proposer {
     if (!waiters.register(proposal)) {
       return RefusalReason.PROPOSAL_BACKLOG.exception();
     }
-    // stop() may have swept before the registration above.
+    // stop() may have failed all waiters just before this one was registered.
     if (stopped && waiters.remove(proposal)) {
       return RpcError.STOPPED.exception();
     }
     return null;
   }
 
-  /// Answers what has waited too long. Every [#SWEEP_NANOS].
+  /// Fails the proposals that have timed out. Runs every [#SWEEP_NANOS].
   void expire() {
     long now = nanoClock.getAsLong();
     waiters.forEach(
         proposal -> {
           if (now - proposal.startNanos >= limits.timeoutNanos()) {
             failed.increment();
-            proposal.refuse(timeoutOf(proposal.startNanos).exception());
+            proposal.refuse(timeoutError(proposal.startNanos).exception());
           }
         });
   }
 
-  /// Whether this member knew a leader within the last election timeout. Any thread.
+  /// Returns whether this member knew a leader within the last election timeout. Thread-safe.
   public boolean knewLeaderRecently() {
     return history.knewLeaderWithin(limits.electionTimeoutNanos());
   }
 
-  private RpcError timeoutOf(long startNanos) {
+  private RpcError timeoutError(long startNanos) {
     if (history.leaderlessSince(startNanos)) {
       return RpcError.CONTEXT_DEADLINE_EXCEEDED;
     }
@@ -210,11 +223,11 @@ public final class Proposer {
       return RpcError.TIMEOUT_DUE_TO_LEADER_FAIL;
     }
     RaftView view = raft.view();
-    boolean lost =
+    boolean connectionLost =
         view.isLeader()
             ? !connectedQuorumSince(startNanos)
             : view.hasLeader() && !connectedSince(view.leader(), startNanos);
-    return lost ? RpcError.TIMEOUT_DUE_TO_CONNECTION_LOST : RpcError.TIMEOUT;
+    return connectionLost ? RpcError.TIMEOUT_DUE_TO_CONNECTION_LOST : RpcError.TIMEOUT;
   }
 
   private boolean connectedQuorumSince(long startNanos) {
@@ -236,28 +249,28 @@ public final class Proposer {
     return since != 0 && since - startNanos <= 0;
   }
 
-  /// Refuses everything from now on. What has been proposed may still get its result.
+  /// Refuses all new proposals. Pending proposals may still get their results.
   public void refuseNew() {
     stopped = true;
   }
 
-  /// Refuses everything from now on and whatever waits (ErrStopped, MAINT-82).
+  /// Refuses all new proposals, and fails the pending ones with `ErrStopped` (MAINT-82).
   public void stop() {
     refuseNew();
     waiters.forEach(proposal -> proposal.refuse(RpcError.STOPPED.exception()));
   }
 
-  /// The number of this member's proposals that wait for their entry.
+  /// Returns the number of this member's proposals that wait for their entry to be applied.
   public int pending() {
     return waiters.count();
   }
 
-  /// The recent mean time to apply one entry.
+  /// Returns the recent mean time to apply one entry.
   public long applyNanosPerEntry() {
     return waiters.applyNanosPerEntry();
   }
 
-  /// Proposals that timed out or found raft's inbox full, for metrics.
+  /// Returns the number of proposals that timed out or found Raft's queue full, for metrics.
   public long failedTotal() {
     return failed.sum();
   }

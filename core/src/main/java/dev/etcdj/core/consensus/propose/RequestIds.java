@@ -3,8 +3,8 @@ package dev.etcdj.core.consensus.propose;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.IntUnaryOperator;
 
-/// Makes the IDs by which a member recognizes its own requests (RAFT-124): 16 bits of the member
-/// ID, and a counter of 48 bits.
+/// Generates the IDs by which a member recognizes its own requests (RAFT-124). An ID consists of 16
+/// bits of the member ID and a 48-bit counter.
 ///
 /// The counter starts at a random value. If it started at the time, a member whose clock was set
 /// back could reuse an ID after a restart, and respond with the result or the read index of an old
@@ -25,12 +25,12 @@ public final class RequestIds {
             (long) randomInt.applyAsInt(1 << half) << half | randomInt.applyAsInt(1 << half));
   }
 
-  /// A fresh id. Any thread.
+  /// Returns a new ID. Thread-safe.
   public long next() {
     return prefix | suffix.incrementAndGet() & SUFFIX_MASK;
   }
 
-  /// The last one that was given, without its prefix.
+  /// Returns the counter of the last ID, without the member prefix.
   long last() {
     return suffix.get();
   }

@@ -5,38 +5,38 @@ import java.util.PriorityQueue;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
-/// Deadlines of the request paths: runs short tasks at or after their time, on one thread. What
-/// needs a deadline per request sweeps its own requests from one recurring task, so the number of
-/// tasks here stays small.
+/// Runs short tasks on one thread, at or after their scheduled time. A component that needs a
+/// deadline for each request checks all its requests from one periodic task, so the number of tasks
+/// stays small.
 public final class Timers implements Agent {
-  private static final int TASKS_PER_TURN = 64;
-  private static final long FREQUENT_NANOS = 1_000_000_000L;
+  private static final int MAX_TASKS_PER_ITERATION = 64;
+  private static final long MAX_ALIGNED_PERIOD_NANOS = 1_000_000_000L;
 
   private final LongSupplier nanoClock;
   private final Runnable wake;
-  // Guarded by itself.
+  // Guarded by its own monitor.
   private final PriorityQueue<Task> tasks = new PriorityQueue<>();
   private long sequence;
 
-  /// @param wake makes the runner look at [#nanosUntilDue] again
+  /// @param wake makes the runner call [#nanosUntilDue] again
   public Timers(LongSupplier nanoClock, Runnable wake) {
     this.nanoClock = nanoClock;
     this.wake = wake;
   }
 
-  /// Something scheduled.
+  /// A scheduled task.
   public interface Handle {
-    /// Takes it back; one that runs already is not interrupted.
+    /// Cancels the task. A task that is already running is not interrupted.
     void cancel();
   }
 
-  /// Runs `task` once, `delayNanos` from now. Any thread.
+  /// Runs `task` once, after `delayNanos`. Thread-safe.
   public Handle after(long delayNanos, Runnable task) {
     return add(delayNanos, 0, task);
   }
 
-  /// Runs `task` every `periodNanos`, first a period from now. With a period of up to a second, a
-  /// later pause may be as short as half a period. Any thread.
+  /// Runs `task` every `periodNanos`, starting one period from now. If the period is at most one
+  /// second, a later interval may be as short as half a period. Thread-safe.
   public Handle every(long periodNanos, Runnable task) {
     return add(periodNanos, periodNanos, task);
   }
@@ -55,7 +55,7 @@ public final class Timers implements Agent {
     return task;
   }
 
-  /// Reads the monotonic clock of these timers. Any thread.
+  /// Reads the monotonic clock of these timers. Thread-safe.
   public long nanoTime() {
     return nanoClock.getAsLong();
   }
@@ -68,7 +68,7 @@ public final class Timers implements Agent {
   @Override
   public boolean doWork() {
     int ran = 0;
-    while (ran < TASKS_PER_TURN) {
+    while (ran < MAX_TASKS_PER_ITERATION) {
       Task due = takeDue();
       if (due == null) {
         break;
@@ -95,11 +95,11 @@ public final class Timers implements Agent {
     }
   }
 
-  /// From now, not from when it was due: after a pause one run is enough. Frequent tasks go to the
-  /// next multiple of their period, where they share one wake-up: those are most of what an idle
-  /// member costs.
+  /// Returns the time of the next run. It counts from the current time, so that a task runs only
+  /// once after a pause. Frequent tasks are aligned to a multiple of their period so that they
+  /// share one wake-up, because wake-ups cause most of the CPU use of an idle member.
   private static long nextRun(long now, long periodNanos) {
-    if (periodNanos > FREQUENT_NANOS) {
+    if (periodNanos > MAX_ALIGNED_PERIOD_NANOS) {
       return now + periodNanos;
     }
     return now + Math.max(periodNanos - Math.floorMod(now, periodNanos), periodNanos / 2);

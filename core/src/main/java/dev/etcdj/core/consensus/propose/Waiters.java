@@ -7,24 +7,26 @@ import java.util.concurrent.atomic.AtomicReferenceArray;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/// Proposals that wait for their entry, by request id. A ring: ids count up, so an id's slot is
-/// its lower bits, and one that is still taken by a slow request is skipped with its id. Bounded
-/// by the ring; no locks, no boxes, no nodes.
+/// The proposals that wait for their entry to be applied, by request ID.
+///
+/// The table is a lock-free ring of fixed size, which allocates nothing per proposal. IDs are
+/// sequential, and the low bits of an ID select its slot. If a slow request still occupies that
+/// slot, the ID is skipped.
 public final class Waiters implements LocalProposals {
-  private static final int PROBES = 64;
+  private static final int MAX_PROBES = 64;
 
   private static final int BLOCK_SLOTS = 256;
 
   private final RequestIds ids;
   private final AtomicReferenceArray<@Nullable Proposal> slots;
 
-  /// Per block of slots, at least as many as are taken: a visit passes over the empty blocks. A new
-  /// leader's first writes wait for such a visit (bench case `failover`).
-  private final AtomicIntegerArray taken;
+  /// For each block of slots, an upper bound on the number of occupied slots. It lets [#forEach]
+  /// skip empty blocks. A new leader's first writes wait for that scan (benchmark `failover`).
+  private final AtomicIntegerArray occupied;
 
   private final AtomicInteger count = new AtomicInteger();
   private final int mask;
-  private final ApplyPace pace = new ApplyPace();
+  private final ApplyPace applyTime = new ApplyPace();
 
   /// @param capacity a power of two
   public Waiters(RequestIds ids, int capacity) {
@@ -33,23 +35,23 @@ public final class Waiters implements LocalProposals {
     }
     this.ids = ids;
     this.slots = new AtomicReferenceArray<>(capacity);
-    this.taken = new AtomicIntegerArray(Math.ceilDiv(capacity, BLOCK_SLOTS));
+    this.occupied = new AtomicIntegerArray(Math.ceilDiv(capacity, BLOCK_SLOTS));
     this.mask = capacity - 1;
   }
 
-  /// Gives `proposal` an id and keeps it.
+  /// Assigns an ID to `proposal` and stores it.
   ///
-  /// @return false when too many are waiting; nothing was kept
+  /// @return false if too many proposals are waiting; the proposal is then not stored
   boolean register(Proposal proposal) {
-    for (int i = 0; i < PROBES; i++) {
+    for (int i = 0; i < MAX_PROBES; i++) {
       long id = ids.next();
       proposal.id = id;
-      taken.incrementAndGet(block(id));
+      occupied.incrementAndGet(block(id));
       if (slots.compareAndSet(slot(id), null, proposal)) {
         count.incrementAndGet();
         return true;
       }
-      taken.decrementAndGet(block(id));
+      occupied.decrementAndGet(block(id));
     }
     return false;
   }
@@ -70,14 +72,14 @@ public final class Waiters implements LocalProposals {
 
   @Override
   public void applied(long nanos) {
-    pace.took(nanos);
+    applyTime.took(nanos);
   }
 
   long applyNanosPerEntry() {
-    return pace.meanNanos();
+    return applyTime.meanNanos();
   }
 
-  /// How many there is room for.
+  /// Returns the maximum number of waiting proposals.
   int room() {
     return slots.length();
   }
@@ -86,20 +88,20 @@ public final class Waiters implements LocalProposals {
     return slots.get(slot(proposal.id)) == proposal;
   }
 
-  /// Whether the caller is the one that took it out.
+  /// Removes `proposal`. Returns false if it had already been removed.
   boolean remove(Proposal proposal) {
     boolean removed = slots.compareAndSet(slot(proposal.id), proposal, null);
     if (removed) {
       count.decrementAndGet();
-      taken.decrementAndGet(block(proposal.id));
+      occupied.decrementAndGet(block(proposal.id));
     }
     return removed;
   }
 
-  /// Visits all that wait. Sees what is registered meanwhile or not.
+  /// Visits all waiting proposals. It may miss those that are registered during the scan.
   void forEach(Consumer<Proposal> visitor) {
-    for (int block = 0; block < taken.length(); block++) {
-      int end = taken.get(block) == 0 ? 0 : Math.min(room(), (block + 1) * BLOCK_SLOTS);
+    for (int block = 0; block < occupied.length(); block++) {
+      int end = occupied.get(block) == 0 ? 0 : Math.min(room(), (block + 1) * BLOCK_SLOTS);
       for (int slot = block * BLOCK_SLOTS; slot < end; slot++) {
         Proposal proposal = slots.get(slot);
         if (proposal != null) {
@@ -109,7 +111,7 @@ public final class Waiters implements LocalProposals {
     }
   }
 
-  /// How many wait.
+  /// Returns the number of waiting proposals.
   public int count() {
     return count.get();
   }

@@ -1,7 +1,7 @@
 /// Submits requests to Raft as proposals, and returns the result of each applied entry to its
 /// caller.
 ///
-/// Read in this order: [Proposer], [Proposal], [Waiters] (the open proposals by ID), [Timers].
+/// Read in this order: [Proposer], [Proposal], [Waiters] (the pending proposals by ID), [Timers].
 ///
 /// | thread | does | passes work to |
 /// |---|---|---|

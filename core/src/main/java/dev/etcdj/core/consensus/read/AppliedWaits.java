@@ -6,27 +6,29 @@ import java.util.PriorityQueue;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
-/// What waits for an entry to be applied. Costs the apply loop one volatile read per advance while
-/// nothing waits. As many waits as there are callers; each caller is bounded by itself.
+/// Runs callbacks when the applied index reaches a given index. While no callback waits, it costs
+/// the apply loop one volatile read each time the index advances. The queue has no limit, so each
+/// caller must limit its own number of waits.
 public final class AppliedWaits {
   private static final long NONE = Long.MAX_VALUE;
 
   private record Wait(long index, Runnable ready) {}
 
   private final LongSupplier appliedIndex;
-  // Guarded by itself.
+  // Guarded by its own monitor.
   private final PriorityQueue<Wait> waits =
       new PriorityQueue<>((a, b) -> Long.compare(a.index, b.index));
-  // Lowest awaited index. Written under the lock, read by the apply loop without it. A waiter
-  // writes it before it looks at the applied index, apply moves the index before it looks here:
-  // one of the two sees the other.
+  // The lowest awaited index. It is written under the lock, and the apply loop reads it without the
+  // lock. A waiter writes it before reading the applied index, and the apply loop advances that
+  // index before reading this field, so at least one of them sees the other's write.
   private volatile long lowest = NONE;
 
   public AppliedWaits(LongSupplier appliedIndex) {
     this.appliedIndex = appliedIndex;
   }
 
-  /// Runs `ready` once applied ≥ `index`: now on this thread, or later on the apply loop.
+  /// Runs `ready` once the applied index is at least `index`: either immediately on this thread, or
+  /// later on the apply loop.
   public void await(long index, Runnable ready) {
     if (appliedIndex.getAsLong() < index) {
       synchronized (waits) {
@@ -39,7 +41,8 @@ public final class AppliedWaits {
     }
   }
 
-  /// Takes note that everything up to `index` is applied. The apply loop's listener.
+  /// Runs the callbacks that wait for `index` or a lower index. The apply loop calls it whenever
+  /// the applied index advances.
   public void applied(long index) {
     if (lowest > index) {
       return;

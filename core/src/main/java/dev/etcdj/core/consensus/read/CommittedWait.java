@@ -7,27 +7,27 @@ import dev.etcdj.proto.status.RpcError;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 
-/// For what a member decides from its own state: waits until all that is committed by now is
-/// applied, for a second at most (LIM-10).
+/// Waits until all entries that are currently committed have been applied, for at most one second
+/// (LIM-10). A member does so before it makes a decision from its local state.
 public record CommittedWait(RaftHandle raft, AppliedWaits waits, Timers timers) {
-  private static final long LIMIT_NANOS = 1_000_000_000L;
+  private static final long TIMEOUT_NANOS = 1_000_000_000L;
 
-  /// Runs one of the two, once: `applied` on this thread or the apply loop, `late` on that of the
-  /// timers.
-  public void await(Runnable applied, Consumer<EtcdException> late) {
-    AtomicBoolean over = new AtomicBoolean();
+  /// Runs exactly one of the callbacks: `applied` on this thread or the apply loop, or `onTimeout`
+  /// on the timer thread.
+  public void await(Runnable applied, Consumer<EtcdException> onTimeout) {
+    AtomicBoolean completed = new AtomicBoolean();
     Timers.Handle timer =
         timers.after(
-            LIMIT_NANOS,
+            TIMEOUT_NANOS,
             () -> {
-              if (over.compareAndSet(false, true)) {
-                late.accept(RpcError.TIMEOUT_WAIT_APPLIED_INDEX.exception());
+              if (completed.compareAndSet(false, true)) {
+                onTimeout.accept(RpcError.TIMEOUT_WAIT_APPLIED_INDEX.exception());
               }
             });
     waits.await(
         raft.view().committed(),
         () -> {
-          if (over.compareAndSet(false, true)) {
+          if (completed.compareAndSet(false, true)) {
             timer.cancel();
             applied.run();
           }

@@ -24,21 +24,24 @@ import java.util.concurrent.atomic.LongAdder;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
-/// Lets reads wait until answering them from the local store is linearizable (RAFT-130..135): a
-/// read-index round confirms this member's view with a quorum, then everything up to the confirmed
-/// index must be applied. One round is in flight; all reads that came before it began share it.
+/// Delays reads until serving them from the local store is linearizable (RAFT-130..135). A
+/// ReadIndex round obtains a commit index that a quorum has confirmed, and the reads then wait
+/// until that index is applied. One round is in flight at a time. All reads that arrived before it
+/// started share it.
 ///
-/// Wake-ups for a read: none on the only voter of a cluster; elsewhere the raft loop's (shared by
-/// the round) and the caller's own when the answer comes.
+/// In a single-member cluster, a read wakes no thread. Otherwise it wakes the Raft loop (once per
+/// round), and the caller's thread when the response arrives.
 ///
-/// Thread-safe: one lock, a leaf; callbacks run outside it.
+/// Thread-safe. No other lock is taken while this object's lock is held, and callbacks run outside
+/// it.
 public final class LinearizableReads {
-  /// @param retryNanos after which an unanswered round asks again (RAFT-132)
-  /// @param timeoutNanos after which a round fails (RAFT-134)
-  /// @param maxWaiting reads that may wait; more are refused with "too many requests"
+  /// @param retryNanos how long a round waits for a response before it sends a new request
+  ///     (RAFT-132)
+  /// @param timeoutNanos how long a round may take before it fails (RAFT-134)
+  /// @param maxWaiting the maximum number of waiting reads; more fail with "too many requests"
   public record Limits(long retryNanos, long timeoutNanos, int maxWaiting) {}
 
-  private static final long CHECK_NANOS = 100_000_000L;
+  private static final long CHECK_INTERVAL_NANOS = 100_000_000L;
 
   private final Limits limits;
   private final RaftHandle raft;
@@ -51,21 +54,21 @@ public final class LinearizableReads {
   private final LongAdder slow = new LongAdder();
   private final Map<ReadConfirmation, LongAdder> confirmed = new EnumMap<>(ReadConfirmation.class);
 
-  // All guarded by this.
+  // These fields are guarded by `this`.
   private List<ReadCallback> waiting = new ArrayList<>();
   private @Nullable Round round;
   private int outstanding;
   private boolean stopped;
 
-  /// One question to the quorum, possibly asked several times under different ids.
+  /// One ReadIndex round. It may send several requests, each with a new ID.
   private static final class Round {
     final List<ReadCallback> reads;
     final long startNanos;
-    // As of the first of the questions in `asked`.
+    // The number of leader changes when the first request in `requestIds` was sent.
     long leaderChanges;
-    // 8 bytes big-endian each; only answers to these count.
-    final Set<Bytes> asked = new HashSet<>();
-    long askedNanos;
+    // Only responses to these IDs are accepted. Each ID is 8 bytes, big-endian.
+    final Set<Bytes> requestIds = new HashSet<>();
+    long lastRequestNanos;
 
     Round(List<ReadCallback> reads, long startNanos, long leaderChanges) {
       this.reads = reads;
@@ -89,17 +92,18 @@ public final class LinearizableReads {
     this.appliedWaits = appliedWaits;
     this.appliedTerm = appliedTerm;
     this.nanoClock = nanoClock;
-    for (ReadConfirmation how : ReadConfirmation.values()) {
-      confirmed.put(how, new LongAdder());
+    for (ReadConfirmation method : ReadConfirmation.values()) {
+      confirmed.put(method, new LongAdder());
     }
   }
 
-  /// Begins to retry and expire rounds from `timers`.
+  /// Schedules the periodic task that retries rounds and times them out.
   public void start(Timers timers) {
-    timers.every(CHECK_NANOS, this::check);
+    timers.every(CHECK_INTERVAL_NANOS, this::check);
   }
 
-  /// As [#await], for who is not waited for himself. Fails with an [EtcdException].
+  /// Like [#await], but returns a future, for background tasks. The future fails with an
+  /// [EtcdException].
   public CompletableFuture<Void> ready() {
     CompletableFuture<Void> result = new CompletableFuture<>();
     await(
@@ -110,22 +114,22 @@ public final class LinearizableReads {
           }
 
           @Override
-          public void failed(EtcdException why) {
-            result.completeExceptionally(why);
+          public void failed(EtcdException cause) {
+            result.completeExceptionally(cause);
           }
         });
     return result;
   }
 
-  /// Calls `read` back once, now or later. A caller that gives up needs to tell nobody: it ignores
-  /// the call. Any thread.
+  /// Calls `read` once, immediately or later. There is no cancellation: a caller that gives up
+  /// ignores the callback. Thread-safe.
   public void await(ReadCallback read) {
     if (isOnlyVoter()) {
       counter(ReadConfirmation.SINGLE_VOTER).increment();
       read.ready();
       return;
     }
-    Bytes ask = null;
+    Bytes requestId = null;
     EtcdException refusal = null;
     synchronized (this) {
       if (stopped) {
@@ -135,21 +139,24 @@ public final class LinearizableReads {
       } else {
         outstanding++;
         waiting.add(read);
-        ask = round == null ? beginRound() : null;
+        requestId = round == null ? beginRound() : null;
       }
     }
     if (refusal != null) {
       read.failed(refusal);
-    } else if (ask != null) {
-      // A full inbox is like a lost message: the retry asks again.
-      var _ = raft.readIndex(ask);
+    } else if (requestId != null) {
+      // A full inbox has the same effect as a lost message: the round retries.
+      var _ = raft.readIndex(requestId);
     }
   }
 
-  /// Nobody else can have committed anything: this member alone is the quorum, it leads, and it has
-  /// applied an entry of its term, hence everything that was acknowledged before it led; what it
-  /// acknowledged itself was applied first. The view is read before the term: a leader of a later
-  /// term has published another view before it took office.
+  /// Returns whether a read can skip ReadIndex, because no other member can have committed
+  /// anything. This member must be the only member and the leader, and must have applied an entry
+  /// of its term. It has then applied every write that earlier leaders acknowledged, and it applies
+  /// its own writes before it acknowledges them.
+  ///
+  /// The view is read before the applied term, because a new view is published before this member
+  /// acts as the leader of a later term.
   private boolean isOnlyVoter() {
     RaftView view = raft.view();
     if (!view.isLeader() || appliedTerm.getAsLong() != view.term()) {
@@ -160,133 +167,138 @@ public final class LinearizableReads {
   }
 
   private Bytes beginRound() {
-    Round begun = new Round(waiting, nanoClock.getAsLong(), raft.view().leaderChanges());
+    Round started = new Round(waiting, nanoClock.getAsLong(), raft.view().leaderChanges());
     waiting = new ArrayList<>();
-    round = begun;
-    return ask(begun);
+    round = started;
+    return newRequest(started);
   }
 
-  private Bytes ask(Round current) {
+  private Bytes newRequest(Round current) {
     Bytes id = bytes(ids.next());
-    current.asked.add(id);
-    current.askedNanos = nanoClock.getAsLong();
+    current.requestIds.add(id);
+    current.lastRequestNanos = nanoClock.getAsLong();
     return id;
   }
 
-  /// Takes an answer of the quorum. Raft loop, after it has published the view of the same turn.
+  /// Handles a ReadIndex response. Runs on the Raft loop, after the loop has published the view of
+  /// the same iteration.
   public void onReadState(ReadState state) {
     leaderChanged();
     Round answered;
-    Bytes ask;
+    Bytes requestId;
     synchronized (this) {
       answered = round;
-      if (answered == null || !answered.asked.contains(state.context())) {
+      if (answered == null || !answered.requestIds.contains(state.context())) {
         return;
       }
-      ask = endRound();
+      requestId = endRound();
     }
-    if (ask != null) {
-      var _ = raft.readIndex(ask);
+    if (requestId != null) {
+      var _ = raft.readIndex(requestId);
     }
     counter(state.confirmation()).add(answered.reads.size());
-    List<ReadCallback> storeless = takeStoreless(answered.reads);
-    if (!storeless.isEmpty()) {
-      release(storeless);
+    List<ReadCallback> quorumOnly = removeQuorumOnlyReads(answered.reads);
+    if (!quorumOnly.isEmpty()) {
+      release(quorumOnly);
     }
     appliedWaits.await(state.index(), () -> release(answered.reads));
   }
 
-  private static List<ReadCallback> takeStoreless(List<ReadCallback> reads) {
-    List<ReadCallback> taken = new ArrayList<>();
-    reads.removeIf(read -> !read.readsStore() && taken.add(read));
-    return taken;
+  private static List<ReadCallback> removeQuorumOnlyReads(List<ReadCallback> reads) {
+    List<ReadCallback> removed = new ArrayList<>();
+    reads.removeIf(read -> !read.readsStore() && removed.add(read));
+    return removed;
   }
 
   private void release(List<ReadCallback> reads) {
-    settled(reads);
+    releaseCapacity(reads);
     reads.forEach(ReadCallback::ready);
   }
 
-  private synchronized void settled(List<ReadCallback> reads) {
+  private synchronized void releaseCapacity(List<ReadCallback> reads) {
     outstanding -= reads.size();
   }
 
-  /// Ends the round in flight; the next one begins at once if reads wait.
+  /// Ends the current round, and starts the next one if reads are waiting.
+  ///
+  /// @return the request ID of the next round, or null if none was started
   private @Nullable Bytes endRound() {
     round = null;
     return waiting.isEmpty() ? null : beginRound();
   }
 
-  /// A leader became known that differs from the last one (RAFT-133). What the last one was asked
-  /// counts no more; this one is asked instead, because a read that waits has changed nothing, and
-  /// its client would have to begin again. Raft loop, after it has published the view.
+  /// Sends the current round's request again after a leader change (RAFT-133), and ignores
+  /// responses to its earlier requests. The reads do not fail: a waiting read has changed nothing,
+  /// and its client would only have to retry. Runs on the Raft loop, after the loop has published
+  /// the view.
   public void leaderChanged() {
     long changes = raft.view().leaderChanges();
-    Bytes ask;
+    Bytes requestId;
     synchronized (this) {
       Round current = round;
       if (current == null || current.leaderChanges == changes) {
         return;
       }
       current.leaderChanges = changes;
-      current.asked.clear();
-      ask = ask(current);
+      current.requestIds.clear();
+      requestId = newRequest(current);
     }
-    var _ = raft.readIndex(ask);
+    var _ = raft.readIndex(requestId);
   }
 
-  /// A leader has committed its first entry, so that a question held back so far, or lost with the
-  /// last leader, may be answered now (RAFT-132). Apply loop.
+  /// Sends the current round's request again when a leader has committed its first entry
+  /// (RAFT-132). Raft may have delayed the request until then, or the previous leader may have lost
+  /// it. Runs on the apply loop.
   public void termBegan() {
-    Bytes ask;
+    Bytes requestId;
     synchronized (this) {
-      ask = round == null ? null : ask(round);
+      requestId = round == null ? null : newRequest(round);
     }
-    if (ask != null) {
-      var _ = raft.readIndex(ask);
+    if (requestId != null) {
+      var _ = raft.readIndex(requestId);
     }
   }
 
-  /// Retries and expires.
+  /// Fails the current round if it has timed out, and retries a request whose response is overdue.
   void check() {
     long now = nanoClock.getAsLong();
-    endIf(current -> now - current.startNanos >= limits.timeoutNanos(), RpcError.TIMEOUT);
-    Bytes ask = null;
+    failRoundIf(current -> now - current.startNanos >= limits.timeoutNanos(), RpcError.TIMEOUT);
+    Bytes requestId = null;
     synchronized (this) {
-      if (round != null && now - round.askedNanos >= limits.retryNanos()) {
+      if (round != null && now - round.lastRequestNanos >= limits.retryNanos()) {
         slow.increment();
-        ask = ask(round);
+        requestId = newRequest(round);
       }
     }
-    if (ask != null) {
-      var _ = raft.readIndex(ask);
+    if (requestId != null) {
+      var _ = raft.readIndex(requestId);
     }
   }
 
-  private void endIf(java.util.function.Predicate<Round> condition, RpcError why) {
+  private void failRoundIf(java.util.function.Predicate<Round> condition, RpcError cause) {
     Round ended;
-    Bytes ask;
+    Bytes requestId;
     synchronized (this) {
       ended = round;
       if (ended == null || !condition.test(ended)) {
         return;
       }
-      ask = endRound();
+      requestId = endRound();
     }
-    if (ask != null) {
-      var _ = raft.readIndex(ask);
+    if (requestId != null) {
+      var _ = raft.readIndex(requestId);
     }
-    fail(ended, why);
+    fail(ended, cause);
   }
 
-  private void fail(Round ended, RpcError why) {
+  private void fail(Round ended, RpcError cause) {
     failed.increment();
-    settled(ended.reads);
-    EtcdException error = why.exception();
+    releaseCapacity(ended.reads);
+    EtcdException error = cause.exception();
     ended.reads.forEach(read -> read.failed(error));
   }
 
-  /// Fails everything that waits, and everything from now on.
+  /// Fails all reads that wait for a read index, and all later reads.
   public void stop() {
     List<ReadCallback> all;
     synchronized (this) {
@@ -302,21 +314,22 @@ public final class LinearizableReads {
     all.forEach(read -> read.failed(error));
   }
 
-  /// Reads that were confirmed in this way, for metrics.
-  public long confirmedTotal(ReadConfirmation how) {
-    return counter(how).sum();
+  /// Returns the number of reads that were confirmed by `method`, for metrics.
+  public long confirmedTotal(ReadConfirmation method) {
+    return counter(method).sum();
   }
 
-  private LongAdder counter(ReadConfirmation how) {
-    return Objects.requireNonNull(confirmed.get(how));
+  private LongAdder counter(ReadConfirmation method) {
+    return Objects.requireNonNull(confirmed.get(method));
   }
 
-  /// Rounds that failed, for metrics.
+  /// Returns the number of failed rounds, for metrics.
   public long failedTotal() {
     return failed.sum();
   }
 
-  /// Questions that had to be asked again, for metrics.
+  /// Returns the number of requests that were sent again because the response was late, for
+  /// metrics.
   public long slowTotal() {
     return slow.sum();
   }

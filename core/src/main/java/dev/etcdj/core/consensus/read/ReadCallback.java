@@ -2,17 +2,17 @@ package dev.etcdj.core.consensus.read;
 
 import dev.etcdj.proto.status.EtcdException;
 
-/// Receives the one outcome of a wait for linearizability. Called from any thread, must be cheap
-/// and must not block.
+/// Receives the outcome of the wait that precedes a linearizable read. One method is called, once,
+/// on any thread. It must be fast and must not block.
 public interface ReadCallback {
-  /// What the store holds now may be answered from.
+  /// Signals that the read may be served from the local store.
   void ready();
 
-  /// It may not.
-  void failed(EtcdException why);
+  /// Signals that the read has failed and must not be served.
+  void failed(EtcdException cause);
 
-  /// False for one that wants the quorum's answer alone, and is [#ready] however far the store is
-  /// behind.
+  /// Returns false if the caller needs only the quorum's confirmation. [#ready] is then called
+  /// without waiting for the read index to be applied.
   default boolean readsStore() {
     return true;
   }

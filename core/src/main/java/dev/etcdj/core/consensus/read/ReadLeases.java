@@ -3,13 +3,15 @@ package dev.etcdj.core.consensus.read;
 import dev.etcdj.raft.RaftConfig;
 import java.util.function.LongSupplier;
 
-/// Chooses the times of lease reads for a member (ADR 36).
+/// Chooses the durations for lease-based reads (ADR 36). A leader's lease consists of its
+/// followers' promises not to vote for a certain time.
 public final class ReadLeases {
-  /// The lease outlasts one lost heartbeat, and ends before the shortest election timeout of five.
+  /// The length of a promise. The lease survives one lost heartbeat, and expires before the
+  /// shortest allowed election timeout, which is five heartbeats.
   private static final int PROMISE_HEARTBEATS = 3;
 
-  /// Part of the protocol: a member waits this long after a start, because it does not know with
-  /// which settings or release it ran before.
+  /// This limit is part of the protocol. A member does not vote for this long after it starts,
+  /// because it does not know which settings or release it ran with before.
   private static final long MAX_PROMISE_NANOS = 500_000_000L;
 
   private ReadLeases() {}

@@ -1,7 +1,8 @@
 /// Makes reads linearizable with Raft's ReadIndex.
 ///
 /// Read in this order: [LinearizableReads] (one ReadIndex round serves many reads), [AppliedWaits]
-/// (waits until an index is applied), [CommittedWait], [ReadLeases] (the times of lease reads).
+/// (waits until an index is applied), [CommittedWait] (waits until the commit index is applied),
+/// [ReadLeases] (the durations for lease-based reads).
 ///
 /// | thread | does |
 /// |---|---|
