@@ -3,9 +3,9 @@ package dev.etcdj.core.consensus.raftnode;
 import dev.etcdj.core.statemachine.apply.EntryTimes;
 import dev.etcdj.proto.check.OwnedBy;
 
-/// When the newest appends were handed to the log's writer and when they were durable. Remembers
-/// the last 256 appends, which is more than are ever on their way; older ones count as not looked
-/// at.
+/// Records when recent appends were submitted to the WAL writer and when they became durable. It
+/// keeps the last 256 appends, which is more than are ever in flight. The times of older appends
+/// are not kept.
 @OwnedBy("raft-loop")
 final class AppendTimes {
   private static final int SLOTS = 256;
@@ -15,7 +15,7 @@ final class AppendTimes {
   private final long[] durable = new long[SLOTS];
   private int newest;
 
-  /// Entries up to `lastIndex` leave for the disk.
+  /// Records that the entries up to `lastIndex` were submitted to the WAL writer.
   void appended(long lastIndex, long nanos) {
     newest = (newest + 1) % SLOTS;
     lastIndexes[newest] = lastIndex;
@@ -23,7 +23,7 @@ final class AppendTimes {
     durable[newest] = 0;
   }
 
-  /// They are synced.
+  /// Records that the entries up to `lastIndex` have become durable.
   void durable(long lastIndex, long nanos) {
     int slot = slotOf(lastIndex);
     if (slot >= 0) {
@@ -31,7 +31,8 @@ final class AppendTimes {
     }
   }
 
-  /// The entry at `index` is committed. On a follower that may be known before it is durable there.
+  /// Returns the times of the entry at `index`, which has just been committed. A follower may learn
+  /// of the commit before the entry is durable on its own disk.
   EntryTimes committed(long index, long nanos) {
     int slot = slotOf(index);
     return slot < 0
@@ -39,7 +40,7 @@ final class AppendTimes {
         : new EntryTimes(appended[slot], durable[slot] == 0 ? nanos : durable[slot], nanos);
   }
 
-  /// The append that brought `index`, or -1.
+  /// Returns the slot of the append that contains `index`, or -1.
   private int slotOf(long index) {
     int found = -1;
     for (int back = 0; back < SLOTS; back++) {

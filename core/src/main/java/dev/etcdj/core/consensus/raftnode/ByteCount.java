@@ -2,7 +2,7 @@ package dev.etcdj.core.consensus.raftnode;
 
 import java.util.concurrent.atomic.AtomicLong;
 
-/// Bytes that are held at the moment, up to a limit. Thread-safe.
+/// Counts the bytes in a queue and limits them. Thread-safe.
 public final class ByteCount {
   private final long limit;
   private final AtomicLong held = new AtomicLong();
@@ -11,10 +11,10 @@ public final class ByteCount {
     this.limit = limit;
   }
 
-  /// Counts `bytes` if there is room for them; one that is alone always has it.
+  /// Adds `bytes` if the total stays within the limit. If the count is 0, it accepts any size.
   public boolean take(long bytes) {
-    long now = held.addAndGet(bytes);
-    if (now <= limit || now == bytes) {
+    long total = held.addAndGet(bytes);
+    if (total <= limit || total == bytes) {
       return true;
     }
     held.addAndGet(-bytes);

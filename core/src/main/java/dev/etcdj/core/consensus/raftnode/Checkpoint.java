@@ -2,5 +2,5 @@ package dev.etcdj.core.consensus.raftnode;
 
 import dev.etcdj.raft.log.ConfState;
 
-/// A point of the log up to which the store is durable, with the configuration in force there.
+/// A log entry up to which the store is durable, and the configuration as of that entry.
 public record Checkpoint(long index, long term, ConfState confState) {}

@@ -7,26 +7,27 @@ import dev.etcdj.raft.SoftState;
 
 /// Starts the election of a new cluster before the election timeout.
 ///
-/// The request comes again every few milliseconds until there is a leader. Peers with a slow disk
-/// respond late and every campaign is a log line, so repeats back off exponentially.
+/// The caller repeats its request every few milliseconds until there is a leader. Campaigns back
+/// off exponentially, because peers with a slow disk respond late and every campaign is logged.
 @OwnedBy("raft-loop")
 final class EarlyCampaign {
   private final RawNode node;
 
-  /// The requests that could have started a campaign, from the first that did.
+  /// The number of requests that could have started a campaign, counted from the first campaign.
   private long requests;
 
   EarlyCampaign(RawNode node) {
     this.node = node;
   }
 
-  /// @param durable whether everything that must be on this member's disk is there
+  /// @param durable whether all of this member's writes that need an fsync are durable
   void request(boolean durable) {
     SoftState state = node.status().softState();
-    // A candidate that starts again loses its votes, and a pre-candidate's own waits for the disk.
-    boolean underWay =
+    // A candidate that campaigns again loses its votes. A pre-candidate's own vote waits for the
+    // WAL.
+    boolean inProgress =
         state.role() == Role.CANDIDATE || (state.role() == Role.PRE_CANDIDATE && !durable);
-    if (underWay || state.leader() != 0) {
+    if (inProgress || state.leader() != 0) {
       return;
     }
     if (requests == 0) {

@@ -10,32 +10,34 @@ import java.util.List;
 import java.util.Queue;
 import org.jspecify.annotations.Nullable;
 
-/// Changes of the members that came to the leader before the one ahead of them is applied. Raft
-/// would make empty entries of them (RAFT-90), and whoever proposed one would wait in vain.
+/// Defers membership changes that reach the leader before the previous change is applied. Raft
+/// would replace them with empty entries (RAFT-90), and their callers would wait until they time
+/// out.
 ///
-/// One that meets an uncommitted change is refused instead (CLUS-62). Whoever judged that the
-/// majority survives it cannot have known of the other, and both together may cost the majority.
+/// If the previous change is not even committed, the new one is refused instead (CLUS-62). The
+/// check that the new change preserves the quorum cannot have included the previous one, and the
+/// two together may break the quorum.
 @OwnedBy("raft-loop")
 final class HeldChanges {
-  /// Most that are held; further ones are refused.
+  /// The maximum number of deferred changes. Further changes are refused.
   static final int MOST = 64;
 
   private final RawNode node;
-  private final Queue<Input.FromClient> held = new ArrayDeque<>();
+  private final Queue<Input.FromClient> deferred = new ArrayDeque<>();
 
   HeldChanges(RawNode node) {
     this.node = node;
   }
 
-  /// Keeps `input` if it is a change that comes too soon.
+  /// Defers or drops `input` if it is a membership change that Raft cannot accept yet.
   ///
-  /// @return false when it is to be proposed now
+  /// @return false if the caller should propose `input` immediately
   boolean hold(Input.FromClient input) {
     if (!comesTooSoon(input)) {
       return false;
     }
-    if (held.size() < MOST && !node.hasUncommittedConfChange()) {
-      held.add(input);
+    if (deferred.size() < MOST && !node.hasUncommittedConfChange()) {
+      deferred.add(input);
     } else {
       input.listener().dropped();
     }
@@ -50,12 +52,12 @@ final class HeldChanges {
     };
   }
 
-  /// Whether another member has sent on a change that must wait.
+  /// Returns whether a forwarded proposal contains a membership change that must wait.
   boolean comesTooSoon(Message.Propose forwarded) {
-    return !node.takesConfChange() && changesMembers(forwarded.entries());
+    return !node.takesConfChange() && containsConfChange(forwarded.entries());
   }
 
-  private static boolean changesMembers(List<Entry> entries) {
+  private static boolean containsConfChange(List<Entry> entries) {
     for (int i = 0; i < entries.size(); i++) {
       if (entries.get(i).type() != EntryType.NORMAL) {
         return true;
@@ -64,16 +66,17 @@ final class HeldChanges {
     return false;
   }
 
-  /// The next one whose time has come, or null.
+  /// Removes and returns the next change that Raft can accept, or returns null. It drops all
+  /// deferred changes if the log has an uncommitted change.
   Input.@Nullable FromClient next() {
-    while (!held.isEmpty() && node.hasUncommittedConfChange()) {
-      held.remove().listener().dropped();
+    while (!deferred.isEmpty() && node.hasUncommittedConfChange()) {
+      deferred.remove().listener().dropped();
     }
-    return held.isEmpty() || !node.takesConfChange() ? null : held.remove();
+    return deferred.isEmpty() || !node.takesConfChange() ? null : deferred.remove();
   }
 
-  /// Whether some wait until an entry is applied.
+  /// Returns whether any deferred change waits for an entry to be applied.
   boolean isWaiting() {
-    return !held.isEmpty();
+    return !deferred.isEmpty();
   }
 }

@@ -7,49 +7,50 @@ import java.util.Queue;
 import org.jctools.queues.atomic.MpscAtomicArrayQueue;
 import org.jspecify.annotations.Nullable;
 
-/// Messages from peers and other inputs that wait for the raft loop, bounded in number and in the
-/// bytes of appends. A full inbox drops: peers and readers ask again. Any thread offers; the raft
-/// loop polls.
+/// Queues peer messages and other inputs for the Raft loop. It limits the number of inputs and the
+/// bytes of append messages. A full inbox drops new inputs, and peers and readers retry. Any thread
+/// may offer; only the Raft loop polls.
 final class Inbox {
-  /// JCTools' atomic queues need no `sun.misc.Unsafe`. Use `poll`, never `relaxedPoll`: that may
+  /// JCTools' atomic queues do not need `sun.misc.Unsafe`. Use `poll`, because `relaxedPoll` may
   /// miss an element whose producer has already woken the loop.
   private final Queue<Input> queue;
 
-  /// An etcd leader has up to 512 appends under way, whatever their size.
+  /// Bytes need their own limit, because an etcd leader keeps up to 512 appends of any size in
+  /// flight.
   private final ByteCount appendBytes;
 
   @OwnedBy("raft-loop")
   private long polledBytes;
 
-  /// @param count rounded up to a power of two
-  /// @param bytes of the entries in appends; one append is always taken
+  /// @param count the maximum number of inputs, which is rounded up to a power of two
+  /// @param bytes the limit on the entries in queued appends; a single append may exceed it
   Inbox(int count, long bytes) {
     this.queue = new MpscAtomicArrayQueue<>(count);
     this.appendBytes = new ByteCount(bytes);
   }
 
-  /// @return false when there is no room for it
+  /// @return false if the inbox is full
   boolean offer(Input input) {
     long weight = weightOf(input);
     if (weight > 0 && !appendBytes.take(weight)) {
       return false;
     }
-    boolean taken = queue.offer(input);
-    if (!taken) {
+    boolean accepted = queue.offer(input);
+    if (!accepted) {
       appendBytes.giveBack(weight);
     }
-    return taken;
+    return accepted;
   }
 
-  /// The bytes of an append stay counted until [#releasePolled].
+  /// Returns the next input, or null. The bytes of an append stay counted until [#releasePolled].
   @Nullable Input poll() {
     Input input = queue.poll();
     polledBytes += weightOf(input);
     return input;
   }
 
-  /// Call it after a batch of polls. The log counts the entries of a batch only after it, so this
-  /// bounds the batch too.
+  /// Releases the bytes of the polled appends. Call it after each batch of polls. The log counts
+  /// the entries only after the batch, so until then the inbox's limit must cover them.
   void releasePolled() {
     if (polledBytes > 0) {
       appendBytes.giveBack(polledBytes);

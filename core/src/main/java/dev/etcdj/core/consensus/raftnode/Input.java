@@ -7,9 +7,9 @@ import dev.etcdj.raft.message.Message;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 
-/// What reaches the raft loop.
+/// An input to the Raft loop.
 sealed interface Input {
-  /// Of a client; waits in its queue while no leader is known (RAFT-142).
+  /// A proposal from a client. It stays in its queue while no leader is known (RAFT-142).
   sealed interface FromClient extends Input {
     ProposalListener listener();
   }
@@ -18,7 +18,8 @@ sealed interface Input {
 
   record ConfProposal(ConfChange change, ProposalListener listener) implements FromClient {}
 
-  /// Of another member's client; came while leadership was handed over.
+  /// A proposal that another member has forwarded and that must wait, such as during a leader
+  /// transfer.
   record Forwarded(Message.Propose message) implements FromClient {
     @Override
     public ProposalListener listener() {
@@ -32,46 +33,46 @@ sealed interface Input {
 
   record Unreachable(long id) implements Input {}
 
-  /// The process of a member has ended.
+  /// The process of a member has exited.
   record Gone(long id) implements Input {}
 
   record SnapshotReport(long id, boolean failed) implements Input {}
 
   record Transfer(long to) implements Input {}
 
-  /// Hand leadership over and tell what came of it.
+  /// Requests a leader transfer and its outcome.
   ///
-  /// @param to 0 for whoever is best placed
+  /// @param to the transferee, or 0 to choose the best follower
   record TransferLeadership(long to, TransferReason reason, CompletableFuture<Boolean> outcome)
       implements Input {}
 
-  /// Say how far the logs of the members match.
+  /// Requests the match index of each member.
   record AskMatchIndexes(CompletableFuture<Map<Long, Long>> answer) implements Input {}
 
-  /// Skip this many ticks of the first election wait.
+  /// Shortens the first election timeout by this many ticks.
   record AdvanceTicks(int ticks) implements Input {}
 
-  /// Do not wait for the election timeout.
+  /// Starts an election without waiting for the election timeout.
   record Campaign() implements Input {}
 
-  /// The log writer is done with `work`.
+  /// The WAL writer has finished `work`.
   ///
-  /// @param durable whether the work was to be made durable, and is
+  /// @param durable whether the work required an fsync, which has then completed
   record Written(Message.StorageAppend work, boolean durable) implements Input {}
 
-  /// The apply loop is done with `work`.
+  /// The apply loop has finished `work`.
   record Applied(Message.StorageApply work) implements Input {}
 
-  /// A read of entries from the WAL has ended.
+  /// A read of entries from the WAL has finished.
   record EntriesLoaded() implements Input {}
 
-  /// A committed configuration change to put into force.
+  /// Applies a committed configuration change to Raft.
   record ChangeConfiguration(ConfChange change, CompletableFuture<ConfState> inForce)
       implements Input {}
 
-  /// The store is durable up to here, so the log may be cut.
+  /// The store is durable up to the checkpoint, so the log may be compacted.
   record Checkpointed(Checkpoint checkpoint) implements Input {}
 
-  /// The checkpoint that was asked for could not be made.
+  /// The requested checkpoint has failed.
   record CheckpointFailed() implements Input {}
 }

@@ -1,40 +1,43 @@
 package dev.etcdj.core.consensus.raftnode;
 
-/// Tells a leader when the others may have elected a successor of whom raft has not heard.
+/// Detects when the other members may have elected a new leader without this leader's knowledge.
 ///
-/// A successor gives each lease one election timeout more than its time to live. A leader that
-/// hears nobody leads on for up to two, and elections after a transfer or a [LeaderLoss] take no
-/// time. So what the leader renews by itself in that time may be more than the successor keeps.
+/// Lease renewals depend on this. A new leader extends each lease by one election timeout beyond
+/// its TTL. But an isolated leader keeps its role for up to two election timeouts, and the election
+/// after a transfer or a [LeaderLoss] starts without waiting for a timeout. If the old leader
+/// renewed a lease in that period without a quorum, it could promise more time than the new leader
+/// grants.
 ///
-/// The raft loop reports; any thread may ask.
+/// The Raft loop updates the state, and any thread may read it.
 final class LeaderDoubt {
-  /// For the tick that is under way, and for the time that the last answers took to come.
+  /// A margin for the current tick and for the network delay of the last responses.
   private static final int MARGIN_TICKS = 2;
 
   private final int electionTicks;
   private int ticksLeft;
 
-  // Read by those who renew leases.
-  private volatile boolean doubts;
+  // Read by the threads that renew leases.
+  private volatile boolean suspected;
 
   LeaderDoubt(RaftLoop.Ticks ticks) {
     this.electionTicks = ticks.electionTicks();
   }
 
-  /// One tick of raft's clock, after raft has seen it.
+  /// Updates the state. Call it after each tick of Raft.
   void tick(long quorumSilentTicks) {
     ticksLeft = Math.max(0, ticksLeft - 1);
-    doubts = ticksLeft > 0 || quorumSilentTicks >= electionTicks - MARGIN_TICKS;
+    suspected = ticksLeft > 0 || quorumSilentTicks >= electionTicks - MARGIN_TICKS;
   }
 
-  /// The leader has stood still, or asks another member to take over. It doubts until the second
-  /// check of the quorum: the first still counts answers from before.
+  /// Records that the process was paused, or that a leader transfer is in progress. The leader
+  /// counts as possibly stale until the second quorum check, because the first check still counts
+  /// responses from before the event.
   void begin() {
     ticksLeft = 2 * electionTicks + 1;
-    doubts = true;
+    suspected = true;
   }
 
   boolean doubts() {
-    return doubts;
+    return suspected;
   }
 }

@@ -7,52 +7,53 @@ import dev.etcdj.raft.Status;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// Shortens the election after the leader's process has ended, which shows when nobody listens any
-/// more where it did, or after the leader was removed from the cluster. This node then forgets the
-/// leader, so that others get its vote before the election timeout, and the voters stand for
-/// election one after the other, so that they do not take votes from each other. If none wins
-/// within an election timeout, raft's own timers go on.
+/// Speeds up the election after the leader's process has exited or the leader was removed from the
+/// cluster. An exit is detected when the leader's port refuses connections. This node then forgets
+/// the leader, so that it can vote before the election timeout. The voters campaign one after
+/// another, to avoid a split vote. If no candidate wins within an election timeout, Raft's normal
+/// timers take over.
 ///
-/// A leader that lives after all loses nothing: it is followed again at its next heartbeat, and
-/// stays unless a majority saw it gone.
+/// A false alarm does no harm: this node follows the leader again at its next heartbeat, and the
+/// leader keeps its role unless a majority saw its port closed.
 ///
-/// Where ports refuse connections for a moment again and again, as behind a proxy that restarts,
-/// each moment would cost an election. So after repeated false alarms this node waits for the
-/// election timeout, until they have stopped for a while.
+/// If ports often refuse connections briefly, such as behind a proxy that restarts, each outage
+/// would cause an election. After repeated false alarms, this node therefore waits for the normal
+/// election timeout, until there has been no false alarm for some time.
 @OwnedBy("raft-loop")
 final class LeaderLoss {
-  /// Time enough for two rounds of messages and a sync.
+  /// The time slot of each candidate, which is enough for two round trips and an fsync.
   private static final int TICKS_PER_CANDIDACY = 2;
 
-  /// Messages that were on their way when the process ended arrive within this time.
+  /// Messages that were in flight when the process exited arrive within this time.
   private static final int IN_FLIGHT_TICKS = 2;
 
-  /// One false alarm may be a member that restarted quickly.
+  /// A single false alarm is tolerated, because the member may have restarted quickly.
   private static final int MAX_FALSE_ALARMS = 2;
 
-  /// False alarms are forgotten after so many election timeouts without one.
+  /// The count of false alarms is reset after this many election timeouts without one.
   static final int FORGET_TIMEOUTS = 300;
 
   private final RawNode node;
   private final int electionTicks;
   private int ticks;
 
-  /// The leader that was reported gone within the last election timeout, or 0.
+  /// The leader whose exit was reported within the last election timeout, or 0.
   private long suspect;
   private int suspectTicks;
   private int falseAlarms;
   private long ticksSinceFalseAlarm;
 
-  /// Who may follow the lost leader, this node among them, in the order in which they stand; null
-  /// while none is missed, and on a node that does not vote.
-  private @Nullable List<Long> heirs;
+  /// The voters that may replace the lost leader, including this node, in the order in which they
+  /// campaign. It is null if no leader is being replaced or if this node is not a voter.
+  private @Nullable List<Long> campaignOrder;
 
   LeaderLoss(RawNode node, int electionTicks) {
     this.node = node;
     this.electionTicks = electionTicks;
   }
 
-  /// The port of member `id` refuses connections, so its process has probably ended.
+  /// Handles a report that the port of member `id` refuses connections, which means that its
+  /// process has probably exited.
   void gone(long id) {
     if (!isLeader(id)) {
       return;
@@ -66,14 +67,14 @@ final class LeaderLoss {
     }
   }
 
-  /// Member `id` was removed from the cluster.
+  /// Handles the removal of member `id` from the cluster.
   void removed(long id) {
     if (isLeader(id)) {
       replaceLeader(id);
     }
   }
 
-  /// A message from member `id` has arrived.
+  /// Counts a false alarm if the message from member `id` shows that the suspect is still running.
   void heard(long id) {
     if (id == suspect && suspectTicks >= IN_FLIGHT_TICKS) {
       suspect = 0;
@@ -92,14 +93,14 @@ final class LeaderLoss {
     Status status = node.status();
     node.forgetLeader();
     List<Long> voters = status.confState().voters();
-    heirs =
+    campaignOrder =
         voters.contains(status.id())
             ? voters.reversed().stream().filter(voter -> voter != id).toList()
             : null;
     ticks = 0;
   }
 
-  /// One tick of raft's clock, after raft has seen it.
+  /// Campaigns if this node's time slot has come. Call it after each tick of Raft.
   void tick() {
     if (suspect != 0 && ++suspectTicks > electionTicks) {
       suspect = 0;
@@ -108,20 +109,20 @@ final class LeaderLoss {
     if (++ticksSinceFalseAlarm > (long) FORGET_TIMEOUTS * electionTicks) {
       falseAlarms = 0;
     }
-    List<Long> candidates = heirs;
+    List<Long> candidates = campaignOrder;
     if (candidates == null) {
       return;
     }
     Status status = node.status();
     if (status.softState().leader() == 0 && node.isBoundByPromise()) {
-      // The turns begin when the lost leader's lease has ended.
+      // The time slots start when the lost leader's read lease has expired.
       return;
     }
-    int turn = ticks % (TICKS_PER_CANDIDACY * candidates.size());
+    int tickInRound = ticks % (TICKS_PER_CANDIDACY * candidates.size());
     boolean isOver = status.softState().leader() != 0 || ticks++ >= electionTicks;
     if (isOver) {
-      heirs = null;
-    } else if (turn == TICKS_PER_CANDIDACY * candidates.indexOf(status.id())
+      campaignOrder = null;
+    } else if (tickInRound == TICKS_PER_CANDIDACY * candidates.indexOf(status.id())
         && status.softState().role() != Role.CANDIDATE) {
       var _ = node.campaign();
     }

@@ -4,26 +4,27 @@ import java.util.Optional;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// What the log says when the leader changes, in the words for which etcd's logs are searched.
+/// Logs leader changes and leader transfers. It uses etcd's wording, because operators search logs
+/// for it.
 public final class LeaderNews {
   private static final Logger LOG = LoggerFactory.getLogger(LeaderNews.class);
 
   private LeaderNews() {}
 
-  /// The line for a change from `before` to `now`; nothing when the leader is the same.
+  /// Returns the log line for a change from `before` to `now`, or empty if the leader is the same.
   public static Optional<String> of(RaftView before, RaftView now) {
     if (before.leader() == now.leader()) {
       return Optional.empty();
     }
-    String what;
+    String change;
     if (!now.hasLeader()) {
-      what = "lost leader " + hex(before.leader());
+      change = "lost leader " + hex(before.leader());
     } else if (!before.hasLeader()) {
-      what = "elected leader " + hex(now.leader());
+      change = "elected leader " + hex(now.leader());
     } else {
-      what = "changed leader from " + hex(before.leader()) + " to " + hex(now.leader());
+      change = "changed leader from " + hex(before.leader()) + " to " + hex(now.leader());
     }
-    return Optional.of("raft.node: " + hex(now.self()) + " " + what + " at term " + now.term());
+    return Optional.of("raft.node: " + hex(now.self()) + " " + change + " at term " + now.term());
   }
 
   /// Logs that this member, the leader, asks `transferee` to take over.
@@ -44,7 +45,7 @@ public final class LeaderNews {
         .log("leadership transfer finished");
   }
 
-  /// Logs that another member leads after this member's transfer.
+  /// Logs that another member has become leader through this member's transfer.
   public static void handedOver(RaftView now, TransferReason reason) {
     (reason.kind() == TransferReason.Kind.DISK ? LOG.atWarn() : LOG.atInfo())
         .addKeyValue("transferee-id", hex(now.leader()))
@@ -58,7 +59,7 @@ public final class LeaderNews {
             });
   }
 
-  /// Logs a transfer for which writes have waited an election timeout.
+  /// Logs a transfer that has blocked writes for an election timeout without finishing.
   static void transferOverdue(long transferee, TransferReason reason) {
     LOG.atInfo()
         .addKeyValue("transferee-id", hex(transferee))

@@ -11,19 +11,19 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/// A leader's way out of its office: decides which follower is to lead, asks raft for the transfer
-/// (thesis §3.10) and tells whether it came about. One at a time; who asks meanwhile gets the same
-/// outcome.
+/// Transfers leadership (thesis §3.10): chooses the transferee, starts the transfer in Raft, and
+/// reports the outcome. One transfer runs at a time. A request that arrives during a transfer gets
+/// the outcome of that transfer.
 ///
-/// Every transfer is reported to [RaftEvents], also one that a client or another member asked raft
-/// for, and one whose election takes longer than the caller waits.
+/// Every transfer is reported to [RaftEvents]. This includes one that a client or another member
+/// requested from Raft directly, and one whose election takes longer than the caller waits.
 @OwnedBy("raft-loop")
 final class LeadershipTransfer {
-  /// For how many election timeouts after `TimeoutNow` the end of this member's leadership counts
-  /// as a transfer. The successor asks for votes only after an fsync, which may be slow.
-  private static final int OFFER_TIMEOUTS = 3;
+  /// If this member steps down within this many election timeouts after it sent `TimeoutNow`, that
+  /// counts as a transfer. The transferee requests votes only after an fsync, which may be slow.
+  private static final int MAX_STEP_DOWN_TIMEOUTS = 3;
 
-  private static final CompletableFuture<Void> NOTHING = CompletableFuture.completedFuture(null);
+  private static final CompletableFuture<Void> COMPLETED = CompletableFuture.completedFuture(null);
 
   private final RawNode node;
   private final PeerTransport peers;
@@ -33,18 +33,18 @@ final class LeadershipTransfer {
   private int ticksLeft;
   private long target;
   private TransferReason reason = TransferReason.REQUESTED;
-  private @Nullable Offer offer;
+  private @Nullable SentTimeoutNow timeoutNow;
 
   /// A `TimeoutNow` that this member has sent.
-  private static final class Offer {
+  private static final class SentTimeoutNow {
     final Message.TimeoutNow message;
     final TransferReason reason;
     int ticks;
 
-    /// What [RaftEvents#steppedDownFor] returned; null while this member leads.
+    /// The future that [RaftEvents#steppedDownFor] returned; null while this member is the leader.
     @Nullable CompletableFuture<Void> steppedDown;
 
-    Offer(Message.TimeoutNow message, TransferReason reason) {
+    SentTimeoutNow(Message.TimeoutNow message, TransferReason reason) {
       this.message = message;
       this.reason = reason;
     }
@@ -58,36 +58,37 @@ final class LeadershipTransfer {
     this.electionTicks = electionTicks;
   }
 
-  /// Starts a transfer, unless another member leads already or nobody can take over.
+  /// Starts a transfer, unless this member is not the leader or no follower can take over.
   ///
-  /// @param to who is to lead; 0 for whoever is best placed
-  /// @param asked completed with whether another member leads
-  void begin(long to, TransferReason why, CompletableFuture<Boolean> asked) {
+  /// @param to the transferee, or 0 to choose the best follower
+  /// @param result completes with whether another member is the leader
+  void begin(long to, TransferReason cause, CompletableFuture<Boolean> result) {
     CompletableFuture<Boolean> running = outcome;
     if (running != null) {
-      running.thenAccept(asked::complete);
+      running.thenAccept(result::complete);
       return;
     }
     Status status = node.status();
     if (status.softState().leader() != status.id()) {
-      asked.complete(status.softState().leader() != 0);
+      result.complete(status.softState().leader() != 0);
       return;
     }
-    target = to != 0 ? to : bestPlaced(status);
+    target = to != 0 ? to : chooseTransferee(status);
     if (target == 0) {
-      asked.complete(false);
+      result.complete(false);
       return;
     }
-    outcome = asked;
-    reason = why;
+    outcome = result;
+    reason = cause;
     ticksLeft = electionTicks;
     node.transferLeader(target);
   }
 
-  /// The voter that can take over soonest: one that answers, then the one with the longest log,
-  /// then the one whose connection is the oldest, as etcd does (MAINT-80). 0 when none is
-  /// connected. A voter that cannot serve is the last choice, and a tie-breaker the one before.
-  private long bestPlaced(Status status) {
+  /// Returns the connected voter that can take over soonest, or 0 if none is connected. The
+  /// criteria are, in order: it can serve requests, it has responded recently, it is nearly caught
+  /// up and not a tie-breaker, it has the longest log, and it has the oldest connection. The last
+  /// one is etcd's criterion (MAINT-80).
+  private long chooseTransferee(Status status) {
     return status.progress().entrySet().stream()
         .filter(follower -> follower.getKey() != status.id())
         .filter(follower -> !follower.getValue().learner())
@@ -104,59 +105,63 @@ final class LeadershipTransfer {
         .orElse(0L);
   }
 
-  /// Raft sends `messages` while it transfers leadership.
+  /// Records any `TimeoutNow` among the messages that Raft sends during a transfer.
   void sending(List<Message> messages) {
     for (Message message : messages) {
       if (message instanceof Message.TimeoutNow sent) {
-        boolean begunHere = outcome != null && sent.to() == target;
-        offer = new Offer(sent, begunHere ? reason : TransferReason.REQUESTED);
+        boolean startedHere = outcome != null && sent.to() == target;
+        timeoutNow = new SentTimeoutNow(sent, startedHere ? reason : TransferReason.REQUESTED);
       }
     }
   }
 
-  /// The loop is about to tell the member of a new leader, role or term.
+  /// Detects that this member has stepped down for a transfer. Call it before [RaftEvents#changed]
+  /// reports a new leader, role or term.
   void changing(RaftView view) {
-    Offer made = offer;
-    if (made != null
-        && made.steppedDown == null
-        && (!view.isLeader() || view.term() != made.message.term())) {
-      made.steppedDown = events.steppedDownFor(made.message.to());
+    SentTimeoutNow pending = timeoutNow;
+    if (pending != null
+        && pending.steppedDown == null
+        && (!view.isLeader() || view.term() != pending.message.term())) {
+      pending.steppedDown = events.steppedDownFor(pending.message.to());
     }
   }
 
-  /// The loop has published who leads now.
+  /// Completes the transfer if another member is the leader. Call it after [RaftEvents#changed].
   void changed(RaftView view) {
     if (!view.hasLeader()) {
       return;
     }
-    CompletableFuture<Void> sent = NOTHING;
-    Offer made = offer;
-    if (made != null && made.steppedDown != null) {
-      offer = null;
-      sent = made.steppedDown;
+    CompletableFuture<Void> sent = COMPLETED;
+    SentTimeoutNow pending = timeoutNow;
+    if (pending != null && pending.steppedDown != null) {
+      timeoutNow = null;
+      sent = pending.steppedDown;
       if (!view.isLeader()) {
-        events.handedOver(view, made.reason);
+        events.handedOver(view, pending.reason);
       }
     }
-    CompletableFuture<Boolean> ended = outcome;
-    if (ended != null && !view.isLeader()) {
+    CompletableFuture<Boolean> running = outcome;
+    if (running != null && !view.isLeader()) {
       outcome = null;
-      // A member that shuts down exits on this outcome.
-      var _ = sent.thenRun(() -> ended.complete(true));
+      // The outcome waits for the data sent to the new leader, because a member that is shutting
+      // down exits as soon as it has the outcome.
+      var _ = sent.thenRun(() -> running.complete(true));
     }
   }
 
-  /// One tick of raft's clock, after raft has seen it.
+  /// Times out the transfer. Call it after each tick of Raft.
   void tick() {
-    Offer made = offer;
-    if (made != null && made.steppedDown == null && ++made.ticks > OFFER_TIMEOUTS * electionTicks) {
-      offer = null;
+    SentTimeoutNow pending = timeoutNow;
+    if (pending != null
+        && pending.steppedDown == null
+        && ++pending.ticks > MAX_STEP_DOWN_TIMEOUTS * electionTicks) {
+      timeoutNow = null;
     }
-    CompletableFuture<Boolean> ended = outcome;
-    if (ended != null && --ticksLeft <= 0) {
+    CompletableFuture<Boolean> running = outcome;
+    if (running != null && --ticksLeft <= 0) {
       outcome = null;
       LeaderNews.transferOverdue(target, reason);
-      ended.complete(false);
+      running.complete(false);
     }
   }
 }

@@ -7,30 +7,31 @@ import dev.etcdj.raft.log.Entry;
 import dev.etcdj.raft.log.EntryType;
 import java.util.List;
 
-/// Finds the entries that another program must not replay (ADR 38).
+/// Finds the log entries that etcd or an older release of etcd-j must not replay (ADR 38).
 ///
-/// The addition of a learner carries the limit by which it is applied. etcd and releases before
-/// 0.5.0 ignore that field and use their own `--max-learners`, so they could refuse an addition
-/// that the others have made, or make one that the others have refused.
+/// An entry that adds a learner carries the learner limit to check when it is applied. etcd and
+/// releases before 0.5.0 ignore that field and use their own `--max-learners`. They could therefore
+/// refuse an addition that the other members have applied, or apply one that the others have
+/// refused.
 final class LearnerAdditions {
-  /// The default of `--max-learners` in every program.
+  /// The default of `--max-learners` in etcd and in every release of etcd-j.
   private static final int DEFAULT_LIMIT = 1;
 
   private static final RaftpbConfChangeCodec CODEC = new RaftpbConfChangeCodec();
 
   private LearnerAdditions() {}
 
-  /// Returns the index of the last of `entries` that carries another limit than the default, or 0.
+  /// Returns the index of the last entry that adds a learner with a non-default limit, or 0.
   static long lastWithOwnLimit(List<Entry> entries) {
-    for (int at = entries.size() - 1; at >= 0; at--) {
-      if (hasOwnLimit(entries.get(at))) {
-        return entries.get(at).index();
+    for (int i = entries.size() - 1; i >= 0; i--) {
+      if (hasCustomLimit(entries.get(i))) {
+        return entries.get(i).index();
       }
     }
     return 0;
   }
 
-  private static boolean hasOwnLimit(Entry entry) {
+  private static boolean hasCustomLimit(Entry entry) {
     if (entry.type() != EntryType.CONF_CHANGE) {
       return false;
     }

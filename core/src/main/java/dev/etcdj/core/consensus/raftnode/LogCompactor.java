@@ -15,48 +15,53 @@ import java.util.function.LongSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Decides how long an entry stays in memory, in the log that followers get, and in the WAL.
+/// Decides how long an entry stays in memory, in the log that followers can catch up from, and in
+/// the WAL.
 ///
-/// - **Memory.** An entry leaves when it is applied, and sent to the followers that keep up.
+/// - **Memory.** An entry is evicted once it is applied and has been sent to the followers that
+///   keep up.
 /// - **The log** keeps `catchupEntries` applied entries (RAFT-150). It keeps more for the receiver
-///   of a snapshot until that has caught up (RAFT-153), and for any follower of a large store.
+///   of a snapshot until it has caught up (RAFT-153), and for any follower if the store is large.
 /// - **The WAL.** Every `snapshotCount` entries the store is made durable (a [Checkpoint]), a
 ///   snapshot record is written, and the segments before it are released (RAFT-151). A leader
 ///   retains those that a follower needs.
 ///
-/// An entry that [LearnerAdditions] finds is not replayed once it is applied. A follower that lacks
-/// it gets a snapshot, and a checkpoint follows at once, so that any program that starts on this
-/// WAL begins behind it.
+/// An entry that [LearnerAdditions] finds must not be replayed once it is applied. A follower that
+/// lacks it gets a snapshot. A checkpoint is also made immediately, so that any server that starts
+/// from this WAL begins after that entry.
 ///
-/// Invariant: no snapshot record and no release lies past the index that the store has durably
-/// committed.
+/// Invariant: the index of a snapshot record or of a released entry never exceeds the index that
+/// the store has durably committed.
 @OwnedBy("raft-loop")
 public final class LogCompactor {
   private static final Logger LOG = LoggerFactory.getLogger(LogCompactor.class);
 
-  /// From this size of the store on, a snapshot costs more than any number of entries. Retained
-  /// segments may take this much, or twice the size of the store.
+  /// For a store of at least this size, sending a snapshot costs more than sending any number of
+  /// entries. Retained segments may use this much disk, or twice the store's size if that is more.
   static final long LARGE_STORE_BYTES = 1L << 30;
 
-  /// The most memory that the log takes while applied entries wait to be sent. A distant follower's
-  /// window is often full for a moment, and each response would otherwise start a read.
+  /// The maximum size of the in-memory log while it keeps applied entries that have not been sent.
+  /// A distant follower's in-flight window is often full for a moment, and without these entries
+  /// each of its responses would start a WAL read.
   private static final long MAX_UNSENT_BYTES = 4 << 20;
 
-  /// The receiver of a snapshot keeps its place until it has been near or silent for this long
-  /// (LIM-31). It acknowledges the snapshot before the install, during which it falls behind again.
-  private static final long RECEIVER_NANOS = 30_000_000_000L;
+  /// The log keeps entries for the receiver of a snapshot until the receiver has been nearly caught
+  /// up or inactive for this long (LIM-31). The delay is needed because the receiver acknowledges
+  /// the snapshot before installing it, and falls behind again during the installation.
+  private static final long RECEIVER_RETENTION_NANOS = 30_000_000_000L;
 
-  /// @param index one that the snapshot contains
+  /// @param index a log index that the snapshot covers
   private record Receiver(long index, long keptUntilNanos) {}
 
-  /// How much of the log is kept.
+  /// Limits how much of the log is kept.
   ///
-  /// @param snapshotCount applied entries between two checkpoints
-  /// @param checkpointBytes and their weight
-  /// @param catchupEntries applied entries that a follower can get instead of a snapshot
-  /// @param compactionInterval applied entries between two compactions of the log (LIM-30)
-  /// @param memoryBytes entries that wait to be applied may take three times this on a leader, and
-  ///     one and a half times on a follower
+  /// @param snapshotCount the number of applied entries between two checkpoints
+  /// @param checkpointBytes the bytes of applied entries that also trigger a checkpoint
+  /// @param catchupEntries the number of applied entries that a follower can get instead of a
+  ///     snapshot
+  /// @param compactionInterval the number of applied entries between two log compactions (LIM-30)
+  /// @param memoryBytes the base of the memory limit: unapplied entries may use 3 times this value
+  ///     on a leader, and 1.5 times on a follower
   public record Limits(
       long snapshotCount,
       long checkpointBytes,
@@ -64,11 +69,11 @@ public final class LogCompactor {
       long compactionInterval,
       long memoryBytes) {}
 
-  /// The store and the WAL's writer.
+  /// The operations that the compactor needs from the store and the WAL writer.
   ///
-  /// @param storeBytes gives the size of the store in use
+  /// @param storeBytes returns the number of bytes that the store uses
   /// @param release releases the segments that hold only entries up to an index
-  /// @param retain keeps released segments
+  /// @param retain keeps released segments on disk for followers
   public record Storage(
       Checkpointer checkpointer,
       LongSupplier storeBytes,
@@ -80,19 +85,19 @@ public final class LogCompactor {
   private final Storage storage;
   private final Limits limits;
 
-  /// The followers that were sent a snapshot lately, by their IDs.
+  /// The followers that were recently sent a snapshot, by member ID.
   private final Map<Long, Receiver> receivers = new HashMap<>();
 
-  private Consumer<Input> answers = _ -> {};
+  private Consumer<Input> raftLoop = _ -> {};
 
-  /// The last applied entry that must not be replayed; 0 for none.
-  private long unreplayable;
+  /// The index of the last applied entry that must not be replayed, or 0 if there is none.
+  private long lastUnreplayable;
 
   private long lastCheckpoint;
   private boolean checkpointing;
 
-  /// Weight of the entries applied since a checkpoint was last begun.
-  private long uncheckedBytes;
+  /// The size of the entries applied since the last checkpoint started.
+  private long bytesSinceCheckpoint;
 
   private long lastCompaction;
   private Retention retention = Retention.NONE;
@@ -106,27 +111,28 @@ public final class LogCompactor {
     this.limits = limits;
     this.lastCheckpoint = log.memory().snapshot().index();
     this.lastCompaction = log.firstIndex() - 1;
-    this.unreplayable = LearnerAdditions.lastWithOwnLimit(appliedChanges);
+    this.lastUnreplayable = LearnerAdditions.lastWithOwnLimit(appliedChanges);
     compactUnreplayable();
   }
 
-  /// @param answers hands an input to the raft loop, from any thread
-  void connect(Consumer<Input> answers) {
-    this.answers = answers;
-    log.connect(() -> answers.accept(new Input.EntriesLoaded()), () -> node.status().confState());
+  /// @param raftLoop submits an input to the Raft loop, from any thread
+  void connect(Consumer<Input> raftLoop) {
+    this.raftLoop = raftLoop;
+    log.connect(() -> raftLoop.accept(new Input.EntriesLoaded()), () -> node.status().confState());
   }
 
-  /// `entries`, of which there is at least one, and everything before them is applied.
+  /// Frees memory, and starts a checkpoint or a compaction if one is due. Call it when `entries`
+  /// and all earlier entries have been applied. The list must not be empty.
   void applied(List<Entry> entries) {
     long index = entries.getLast().index();
     log.appliedTo(index);
     freeMemory();
-    unreplayable = Math.max(unreplayable, LearnerAdditions.lastWithOwnLimit(entries));
+    lastUnreplayable = Math.max(lastUnreplayable, LearnerAdditions.lastWithOwnLimit(entries));
     compactUnreplayable();
-    uncheckedBytes += MemoryLog.weightOf(entries);
+    bytesSinceCheckpoint += MemoryLog.weightOf(entries);
     if (index - lastCheckpoint > limits.snapshotCount
-        || uncheckedBytes > limits.checkpointBytes
-        || lastCheckpoint < unreplayable) {
+        || bytesSinceCheckpoint > limits.checkpointBytes
+        || lastCheckpoint < lastUnreplayable) {
       beginCheckpoint(index);
     }
     // As in etcd, a small --snapshot-count also makes followers need a snapshot sooner.
@@ -151,15 +157,16 @@ public final class LogCompactor {
     progress.forEach(
         (id, member) -> {
           long index = snapshotIndex(id);
-          boolean isBehind = member.match() < index || !isNear(member.match());
+          boolean isBehind = member.match() < index || !isNearlyCaughtUp(member.match());
           if (index > 0 && isBehind && member.recentActive()) {
-            receivers.put(id, new Receiver(index, nowNanos + RECEIVER_NANOS));
+            receivers.put(id, new Receiver(index, nowNanos + RECEIVER_RETENTION_NANOS));
           }
         });
     receivers.values().removeIf(receiver -> nowNanos - receiver.keptUntilNanos >= 0);
   }
 
-  /// A read ends where the memory began, so the follower that waits for it finds the rest there.
+  /// Evicts applied entries from memory. Below the size limit, it evicts nothing during a WAL read.
+  /// That read ends at the first entry in memory, so the follower finds the later entries there.
   private void freeMemory() {
     MemoryLog memory = log.memory();
     if (memory.bytes() > Math.min(MAX_UNSENT_BYTES, limits.memoryBytes)) {
@@ -169,14 +176,17 @@ public final class LogCompactor {
     }
   }
 
-  /// A follower that is receiving entries or a snapshot keeps its place: the proposer has seen
-  /// which program it runs, and a script that repeats a refused addition would make it start over
-  /// for ever. The first entry goes in any case, so a new member always begins with a snapshot.
+  /// Compacts the log up to the last entry that must not be replayed. The first entry is always
+  /// compacted, so a new member always starts from a snapshot.
+  ///
+  /// The log keeps entries for a follower that is receiving entries or a snapshot. That is safe,
+  /// because the proposer has checked which server version the follower runs. Otherwise, a script
+  /// that repeats a refused addition would restart the follower's catch-up forever.
   private void compactUnreplayable() {
-    if (unreplayable < log.firstIndex()) {
+    if (lastUnreplayable < log.firstIndex()) {
       return;
     }
-    long through = unreplayable;
+    long through = lastUnreplayable;
     for (Map.Entry<Long, ProgressView> member : node.status().progress().entrySet()) {
       long match = member.getValue().match();
       long snapshotIndex = snapshotIndex(member.getKey());
@@ -192,7 +202,7 @@ public final class LogCompactor {
       return;
     }
     checkpointing = true;
-    uncheckedBytes = 0;
+    bytesSinceCheckpoint = 0;
     LOG.atInfo()
         .addKeyValue("local-member-applied-index", index)
         .addKeyValue("local-member-snapshot-index", lastCheckpoint)
@@ -203,7 +213,7 @@ public final class LogCompactor {
         .checkpoint()
         .whenComplete(
             (checkpoint, failure) ->
-                answers.accept(
+                raftLoop.accept(
                     failure == null
                         ? new Input.Checkpointed(checkpoint)
                         : new Input.CheckpointFailed()));
@@ -226,21 +236,23 @@ public final class LogCompactor {
         });
   }
 
-  /// Nothing was released; the next applied entry asks again.
+  /// Handles a failed checkpoint. No segment was released, and a later applied entry triggers a
+  /// retry.
   void checkpointFailed() {
     checkpointing = false;
   }
 
-  /// A snapshot is on its way to a follower.
+  /// Records that a snapshot is being sent to a follower.
   void snapshotLeaves(long to, long nowNanos) {
-    receivers.put(to, new Receiver(log.applied(), nowNanos + RECEIVER_NANOS));
+    receivers.put(to, new Receiver(log.applied(), nowNanos + RECEIVER_RETENTION_NANOS));
   }
 
   void snapshotFailed(long to) {
     receivers.remove(to);
   }
 
-  /// Repeats a retention at each tick, because the WAL then checks the free disk space again.
+  /// Tells the WAL which released segments to keep. It repeats the request at each tick, because
+  /// the WAL then checks the free disk space again.
   private void retainSegments(Map<Long, ProgressView> progress) {
     long needed = firstNeededIndex(progress);
     Retention before = retention;
@@ -253,40 +265,40 @@ public final class LogCompactor {
     }
   }
 
-  /// The first entry that is worth keeping for a follower; `Long.MAX_VALUE` for none.
+  /// Returns the first index to keep for any follower, or `Long.MAX_VALUE` if there is none.
   private long firstNeededIndex(Map<Long, ProgressView> progress) {
     long first = Long.MAX_VALUE;
     for (Map.Entry<Long, ProgressView> member : progress.entrySet()) {
-      long held = Math.max(member.getValue().match(), snapshotIndex(member.getKey()));
-      if (held + 1 >= log.firstIndex()
-          && (isNear(held)
+      long followerIndex = Math.max(member.getValue().match(), snapshotIndex(member.getKey()));
+      if (followerIndex + 1 >= log.firstIndex()
+          && (isNearlyCaughtUp(followerIndex)
               || receivers.containsKey(member.getKey())
               || storage.storeBytes.getAsLong() >= LARGE_STORE_BYTES)) {
-        first = Math.min(first, held + 1);
+        first = Math.min(first, followerIndex + 1);
       }
     }
     return first;
   }
 
-  private boolean isNear(long match) {
+  private boolean isNearlyCaughtUp(long match) {
     return match >= log.applied() - limits.catchupEntries;
   }
 
-  /// An index of the snapshot that the follower was sent lately; 0 for none.
+  /// Returns an index that the follower's recent snapshot covers, or 0 if it was not sent one.
   private long snapshotIndex(long id) {
     Receiver receiver = receivers.get(id);
     return receiver == null ? 0 : receiver.index;
   }
 
-  /// Whether a leader must apply entries before it takes more proposals.
+  /// Returns whether a leader must apply entries before it accepts more proposals.
   ///
-  /// @param unwrittenBytes of entries that are not in the log yet
+  /// @param unwrittenBytes the size of the entries that are not in the log yet
   boolean isFull(long unwrittenBytes) {
     return log.memory().bytes() + unwrittenBytes > 3 * limits.memoryBytes;
   }
 
-  /// The same for a follower. Its bound is lower, because nothing else slows the entries of a
-  /// follower that catches up.
+  /// Like [#isFull], but for a follower. The limit is lower, because nothing else throttles the
+  /// entries that a follower receives while it catches up.
   boolean isFullAsFollower(long unwrittenBytes) {
     return log.memory().bytes() + unwrittenBytes > limits.memoryBytes + limits.memoryBytes / 2;
   }

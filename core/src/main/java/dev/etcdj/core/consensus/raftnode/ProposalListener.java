@@ -1,15 +1,16 @@
 package dev.etcdj.core.consensus.raftnode;
 
-/// Learns what raft does with a proposal. On the raft loop; must be quick.
+/// Is notified of what Raft does with a proposal. Its methods run on the Raft loop and must be
+/// fast.
 @FunctionalInterface
 public interface ProposalListener {
-  /// Raft has refused it: nothing comes of it.
+  /// Signals that Raft has dropped the proposal, so it will never be applied.
   void dropped();
 
-  /// Raft is about to be given it. Only the leader of this term can append it, and only in this
-  /// term.
+  /// Is called just before Raft receives the proposal. Only the leader of `term` can append the
+  /// proposal, and only in that term.
   ///
-  /// @return false when it is not wanted any more; then it is not proposed
+  /// @return false to withdraw the proposal
   default boolean mayProposeIn(long term) {
     return true;
   }

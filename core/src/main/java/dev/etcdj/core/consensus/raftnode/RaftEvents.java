@@ -4,36 +4,37 @@ import dev.etcdj.raft.ReadState;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
-/// What the raft loop tells the rest of the member; called on the raft loop, must be quick.
+/// Receives the events of the Raft loop. Its methods run on the Raft loop and must be fast.
 public interface RaftEvents {
-  /// Leader, role or term changed; [RaftHandle#view] already says the same.
+  /// Signals a change of leader, role or term. [RaftHandle#view] already returns the new view.
   void changed(RaftView before, RaftView now);
 
-  /// This member has stopped leading after it told `successor` to campaign. Called before
-  /// [#changed] reports the same.
+  /// Signals that this member has stepped down after sending `TimeoutNow` to `successor`. It is
+  /// called before [#changed] reports that change.
   ///
-  /// @return completes, within an election timeout, when this member has nothing more to send to
-  ///     the successor
+  /// @return a future that completes when this member has nothing more to send to the successor,
+  ///     within an election timeout at the latest
   default CompletableFuture<Void> steppedDownFor(long successor) {
     return CompletableFuture.completedFuture(null);
   }
 
-  /// Whether member `id` can serve, for the choice of a successor.
+  /// Returns whether member `id` can serve requests. A leader transfer prefers such a member.
   default boolean canServe(long id) {
     return true;
   }
 
-  /// Whether member `id` is nearly caught up and no tie-breaker, for the choice of a successor.
+  /// Returns whether member `id` is nearly caught up and not a tie-breaker (a voter with priority
+  /// 0). A leader transfer prefers such a member.
   default boolean isPreferred(long id, long match) {
     return true;
   }
 
-  /// The leader of `term` has told this member to campaign.
+  /// Signals that the leader of `term` has sent `TimeoutNow` to this member.
   default void askedToLead(long term) {}
 
-  /// Another member leads after a transfer that this member made.
+  /// Signals that this member has transferred leadership, and another member is the leader.
   default void handedOver(RaftView now, TransferReason reason) {}
 
-  /// Answers to [RaftHandle#readIndex].
+  /// Delivers the responses to [RaftHandle#readIndex].
   void readStates(List<ReadState> states);
 }

@@ -8,82 +8,85 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 
-/// What the raft loop offers the rest of the member. Any thread; nothing here blocks. Hand-over
-/// goes through a bounded inbox: false means it is full and nothing was taken.
+/// The interface of the Raft loop for the rest of the member. Thread-safe, and never blocks.
+/// Requests go through bounded queues: a method returns false if its queue is full and the request
+/// was not accepted.
 public interface RaftHandle {
-  /// Proposes a normal entry. Waits inside while no leader is known (RAFT-142).
+  /// Proposes a normal entry. The proposal stays queued while no leader is known (RAFT-142).
   ///
-  /// @param listener told what becomes of it (KV-27)
+  /// @param listener is notified when Raft receives or drops the proposal (KV-27)
   boolean propose(Bytes data, ProposalListener listener);
 
-  /// Proposes a configuration change. As [#propose].
+  /// Like [#propose], but for a configuration change.
   boolean proposeConfChange(ConfChange change, ProposalListener listener);
 
-  /// Asks for a read index; the answer comes as a [dev.etcdj.raft.ReadState] or not at all.
+  /// Requests a read index. The response is a [dev.etcdj.raft.ReadState], and it may never arrive.
   boolean readIndex(Bytes context);
 
-  /// Takes messages that a peer sent together. If the loop sleeps, the calling thread does its
-  /// work.
+  /// Delivers a batch of messages from a peer. If the loop is asleep, the calling thread runs it.
   ///
-  /// @return how many of them were taken; the others are lost, as in a network
+  /// @return the number of accepted messages; the others are dropped, as if the network had lost
+  ///     them
   int step(List<Message> messages);
 
-  /// Takes a message from a peer, as [#step(List)].
+  /// Like [#step(List)], but for one message.
   default boolean step(Message message) {
     return step(List.of(message)) == 1;
   }
 
-  /// The last message to `id` was not delivered.
+  /// Reports that the last message to `id` was not delivered.
   void reportUnreachable(long id);
 
-  /// The process of member `id` has ended. If it led, the others need not wait for an election
-  /// timeout.
+  /// Reports that the process of member `id` has exited. If it was the leader, the other members
+  /// need not wait for an election timeout.
   void reportGone(long id);
 
-  /// The snapshot sent to `id` arrived or failed.
+  /// Reports whether the snapshot for `id` was delivered.
   void reportSnapshot(long id, boolean failed);
 
-  /// Asks raft to hand leadership to `id`.
+  /// Starts a leader transfer to `id`, without reporting the outcome.
   void transferLeader(long id);
 
-  /// Hands leadership to a voter. Proposals wait meanwhile.
+  /// Transfers leadership to a voter. Proposals wait during the transfer.
   ///
-  /// @param id 0 for the follower that can take over soonest
-  /// @return whether another member leads. True at once if one does already, false at once if
-  ///     nobody can take over, and false after an election timeout without a new leader. Completed
-  ///     on any thread.
+  /// @param id the transferee, or 0 for the follower that can take over soonest
+  /// @return a future that completes, on any thread, with whether another member is the leader. It
+  ///     is true immediately if that is already so. It is false immediately if no member can take
+  ///     over, and after an election timeout without a new leader.
   CompletableFuture<Boolean> transferLeadership(long id, TransferReason reason);
 
-  /// Hands leadership to the voter `id` on request.
+  /// Transfers leadership to the voter `id`, with the reason [TransferReason#REQUESTED].
   default CompletableFuture<Boolean> transferLeadership(long id) {
     return transferLeadership(id, TransferReason.REQUESTED);
   }
 
-  /// Hands leadership to the follower that can take over soonest, on request.
+  /// Transfers leadership to the follower that can take over soonest, with the reason
+  /// [TransferReason#REQUESTED].
   default CompletableFuture<Boolean> transferLeadership() {
     return transferLeadership(0);
   }
 
-  /// Up to which index each member's log is known to be the leader's, itself among them; empty when
-  /// this member does not lead. Completed on the raft loop.
+  /// Returns the match index of every member, including the leader. The map is empty if this member
+  /// is not the leader. The future completes on the Raft loop.
   CompletableFuture<Map<Long, Long>> matchIndexes();
 
-  /// Puts a committed change into force; the apply loop waits for it before later entries.
+  /// Applies a committed configuration change to Raft. The apply loop waits for the result before
+  /// it applies later entries.
   CompletableFuture<ConfState> applyConfChange(ConfChange change);
 
-  /// State as of the last turn of the loop.
+  /// Returns the state as of the loop's last iteration.
   RaftView view();
 
-  /// How long the log has waited for its disk without a word, in nanoseconds; 0 while nothing
-  /// waits. As of the loop's last tick.
+  /// Returns how long writes have waited for an fsync without any completing, as of the loop's last
+  /// tick. Returns 0 if no write is waiting.
   long syncStallNanos();
 
-  /// For how long the process has not run since the start, in nanoseconds. It counts pauses of more
-  /// than three heartbeat intervals.
+  /// Returns the total time for which the process has been paused since it started. Only pauses of
+  /// more than three heartbeat intervals count.
   long pausedNanos();
 
-  /// Whether the loop has stood still, or has offered its leadership to another member, within its
-  /// last two election timeouts, or leads and has heard no quorum for nearly one. The others may
-  /// have another leader by now, and raft has not had the time to notice.
+  /// Returns whether the other members may have elected a new leader that Raft has not noticed yet.
+  /// That is the case for two election timeouts after a pause or the start of a leader transfer,
+  /// and when this leader has not heard from a quorum for nearly one election timeout.
   boolean mayHaveSuccessor();
 }

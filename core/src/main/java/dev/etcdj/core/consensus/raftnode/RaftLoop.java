@@ -21,18 +21,19 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.LongSupplier;
 
-/// Drives the consensus state machine: ticks it, feeds it what came in, and hands on what is
-/// ready. See the package for what it owns.
+/// Drives the Raft state machine: ticks it, passes inputs to it, and dispatches each `Ready`. The
+/// package documentation lists the state that this loop owns.
 public final class RaftLoop implements Agent, RaftHandle {
-  /// Most inputs of one kind taken in a turn, so that ticks and storage answers never starve.
-  private static final int MAX_INPUTS_PER_TURN = 1024;
+  /// The maximum number of inputs that one iteration takes from the inbox or the proposal queue, so
+  /// that ticks and storage responses do not starve.
+  private static final int MAX_INPUTS_PER_ITERATION = 1024;
 
   private final RawNode node;
   private final ReadyPump pump;
   private final LogCompactor logCompactor;
   private final LeadershipTransfer transfer;
   private final LeaderLoss leaderLoss;
-  private final HeldChanges heldChanges;
+  private final HeldChanges deferredChanges;
   private final SnapshotRetries snapshotRetries;
   private final EarlyCampaign earlyCampaign;
   private final RaftEvents events;
@@ -40,19 +41,19 @@ public final class RaftLoop implements Agent, RaftHandle {
   private final Runnable wake;
   private final Runnable invoke;
   private final TickSchedule schedule;
-  private final LeaderDoubt doubt;
+  private final LeaderDoubt staleLeader;
   private final LongAdder lateHeartbeats = new LongAdder();
 
-  /// From peers and for reads.
+  /// Holds peer messages and ReadIndex requests.
   private final Inbox inbox;
 
-  /// From clients. Not looked at while no leader is known, while leadership is handed over, or
-  /// while the log writer is behind.
+  /// Holds client proposals. It is not polled while no leader is known, during a leader transfer,
+  /// or while the WAL writer is behind.
   private final ProposalQueue proposals;
 
-  /// From the log writer and the apply loop. Bounded by what was handed to them, so it needs no
-  /// limit of its own; an answer must never be refused.
-  private final Queue<Input> answers = new ConcurrentLinkedQueue<>();
+  /// Holds the inputs that must never be dropped, mainly responses from the WAL writer and the
+  /// apply loop. It needs no limit, because the work submitted to them bounds its size.
+  private final Queue<Input> internalInputs = new ConcurrentLinkedQueue<>();
 
   private final AgentGuard guard = new AgentGuard("raft-loop");
 
@@ -60,7 +61,7 @@ public final class RaftLoop implements Agent, RaftHandle {
   private final List<Bytes> batch = new ArrayList<>();
 
   @OwnedBy("raft-loop")
-  private final List<Input.FromClient> batched = new ArrayList<>();
+  private final List<Input.FromClient> batchInputs = new ArrayList<>();
 
   @OwnedBy("raft-loop")
   private long lastKnownLeader;
@@ -68,32 +69,34 @@ public final class RaftLoop implements Agent, RaftHandle {
   // Written by raft-loop, read by any thread.
   private volatile RaftView view;
 
-  /// Whether raft hands out nothing more until something is applied. Written by raft-loop, read by
-  /// whoever answers.
+  /// Whether the loop cannot continue some work until more entries are applied. Written by
+  /// raft-loop, read by the threads that report applied entries.
   private volatile boolean awaitsApply;
   private volatile long syncStallNanos;
 
-  /// Whether all entries are durable and committed. Written by raft-loop, read by clients.
+  /// Whether all entries are durable and committed. Written by raft-loop, read by proposing
+  /// threads.
   private volatile boolean idle;
 
-  /// Whether entries wait for the WAL. Written by raft-loop, read by background work.
+  /// Whether entries wait for an fsync. Written by raft-loop, read by background tasks.
   private volatile boolean syncing;
 
-  /// When the loop ticks.
+  /// The timing of the loop's ticks.
   ///
-  /// @param nanoClock monotonic
-  /// @param electionTicks shortest election timeout
+  /// @param nanoClock a monotonic clock
+  /// @param electionTicks the minimum election timeout
   public record Ticks(LongSupplier nanoClock, long intervalNanos, int electionTicks) {}
 
-  /// What may wait for the loop.
+  /// The limits of the loop's queues.
   ///
-  /// @param count most client proposals, and most other inputs; the queues round it up to a power
-  ///     of two
-  /// @param proposalBytes most bytes of client proposals, and of appends; one is always taken
+  /// @param count the maximum length of the proposal queue and of the inbox; it is rounded up to a
+  ///     power of two
+  /// @param proposalBytes the maximum bytes of queued proposals, and of queued appends; a single
+  ///     one may exceed it
   public record Capacity(int count, long proposalBytes) {}
 
-  /// @param wake makes this agent's thread look for work
-  /// @param invoke does this agent's work on the calling thread if the agent sleeps, else wakes it
+  /// @param wake wakes this agent's thread
+  /// @param invoke runs this agent on the calling thread if it is asleep, and otherwise wakes it
   public RaftLoop(
       RawNode node,
       ReadyPump pump,
@@ -108,7 +111,7 @@ public final class RaftLoop implements Agent, RaftHandle {
     this.logCompactor = logCompactor;
     this.transfer = new LeadershipTransfer(node, pump.peers(), events, ticks.electionTicks());
     this.leaderLoss = new LeaderLoss(node, ticks.electionTicks());
-    this.heldChanges = new HeldChanges(node);
+    this.deferredChanges = new HeldChanges(node);
     this.snapshotRetries = new SnapshotRetries(node, ticks.electionTicks());
     this.earlyCampaign = new EarlyCampaign(node);
     this.events = events;
@@ -116,7 +119,7 @@ public final class RaftLoop implements Agent, RaftHandle {
     this.wake = wake;
     this.invoke = invoke;
     this.schedule = new TickSchedule(ticks);
-    this.doubt = new LeaderDoubt(ticks);
+    this.staleLeader = new LeaderDoubt(ticks);
     this.inbox = new Inbox(capacity.count(), capacity.proposalBytes());
     this.proposals = new ProposalQueue(capacity.count(), capacity.proposalBytes());
     var status = node.status();
@@ -128,8 +131,8 @@ public final class RaftLoop implements Agent, RaftHandle {
             status.hardState().term(),
             status.hardState().commit(),
             0);
-    pump.connect(guard, this::answer, node::step, this::snapshotLeaves);
-    logCompactor.connect(this::answer);
+    pump.connect(guard, this::submitInternal, node::step, this::onSnapshotSending);
+    logCompactor.connect(this::submitInternal);
   }
 
   @Override
@@ -146,15 +149,15 @@ public final class RaftLoop implements Agent, RaftHandle {
   public boolean doWork() {
     guard.enter();
     try {
-      return turn();
+      return runIteration();
     } finally {
       guard.leave();
     }
   }
 
-  private boolean turn() {
+  private boolean runIteration() {
     boolean worked = tick();
-    worked |= takeAnswers();
+    worked |= takeInternalInputs();
     worked |= takeInputs();
     inbox.releasePolled();
     worked |= pump.retry();
@@ -170,13 +173,15 @@ public final class RaftLoop implements Agent, RaftHandle {
     if (idle != nowIdle) {
       idle = nowIdle;
     }
-    return worked | nowAwaitsApply();
+    return worked | updateAwaitsApply();
   }
 
-  /// An answer that came before `awaitsApply` was set woke nobody: another turn looks for it.
-  private boolean nowAwaitsApply() {
+  /// Updates `awaitsApply`, and returns true if it has just been set. The loop must then run again,
+  /// because a response that arrived before the flag was set did not wake it.
+  private boolean updateAwaitsApply() {
     boolean before = awaitsApply;
-    boolean now = node.awaitsApply() || pump.awaitsApply() || isFull() || heldChanges.isWaiting();
+    boolean now =
+        node.awaitsApply() || pump.awaitsApply() || isFull() || deferredChanges.isWaiting();
     if (before != now) {
       awaitsApply = now;
     }
@@ -190,12 +195,12 @@ public final class RaftLoop implements Agent, RaftHandle {
         && !isFull();
   }
 
-  /// Whether the log takes no more before entries are applied.
+  /// Returns whether entries must be applied before the in-memory log accepts more.
   private boolean isFull() {
     return logCompactor.isFull(pump.unwrittenBytes());
   }
 
-  /// Heartbeats that this member sent late as the leader, for metrics.
+  /// Returns the number of heartbeats that this member sent late as the leader, for metrics.
   public long lateHeartbeats() {
     return lateHeartbeats.sum();
   }
@@ -207,15 +212,15 @@ public final class RaftLoop implements Agent, RaftHandle {
       return false;
     }
     if (schedule.isPaused(now)) {
-      // Before the pause is over for those who ask.
-      doubt.begin();
+      // This must precede the tick, which ends the pause for callers of mayHaveSuccessor().
+      staleLeader.begin();
     }
     long lateNanos = schedule.take(now);
     if (lateNanos > schedule.intervalNanos() && view().isLeader()) {
       lateHeartbeats.increment();
     }
     node.tick();
-    doubt.tick(node.quorumSilentTicks());
+    staleLeader.tick(node.quorumSilentTicks());
     transfer.tick();
     leaderLoss.tick();
     snapshotRetries.tick();
@@ -225,10 +230,10 @@ public final class RaftLoop implements Agent, RaftHandle {
     return true;
   }
 
-  private boolean takeAnswers() {
+  private boolean takeInternalInputs() {
     boolean any = false;
-    for (Input answer = answers.poll(); answer != null; answer = answers.poll()) {
-      take(answer);
+    for (Input input = internalInputs.poll(); input != null; input = internalInputs.poll()) {
+      take(input);
       any = true;
     }
     return any;
@@ -236,7 +241,7 @@ public final class RaftLoop implements Agent, RaftHandle {
 
   private boolean takeInputs() {
     int taken = 0;
-    while (taken < MAX_INPUTS_PER_TURN) {
+    while (taken < MAX_INPUTS_PER_ITERATION) {
       Input input = inbox.poll();
       if (input == null) {
         break;
@@ -247,17 +252,17 @@ public final class RaftLoop implements Agent, RaftHandle {
     return taken > 0;
   }
 
-  /// Normal entries that wait together are proposed together: one append for all of them.
+  /// Proposes the queued proposals. Consecutive normal entries are batched into one append.
   private boolean takeProposals() {
     int taken = 0;
-    while (taken < MAX_INPUTS_PER_TURN) {
-      Input.FromClient released = heldChanges.next();
+    while (taken < MAX_INPUTS_PER_ITERATION) {
+      Input.FromClient released = deferredChanges.next();
       Input.FromClient input = released != null ? released : proposals.poll();
       if (input == null) {
         break;
       }
       taken++;
-      if (heldChanges.hold(input)) {
+      if (deferredChanges.hold(input)) {
         continue;
       }
       if (!input.listener().mayProposeIn(node.term())) {
@@ -266,7 +271,7 @@ public final class RaftLoop implements Agent, RaftHandle {
       switch (input) {
         case Input.Proposal proposal -> {
           batch.add(proposal.data());
-          batched.add(proposal);
+          batchInputs.add(proposal);
         }
         case Input.ConfProposal proposal -> {
           proposeBatch();
@@ -286,9 +291,9 @@ public final class RaftLoop implements Agent, RaftHandle {
     if (batch.isEmpty()) {
       return;
     }
-    dropIfRefused(node.propose(List.copyOf(batch)), batched);
+    dropIfRefused(node.propose(List.copyOf(batch)), batchInputs);
     batch.clear();
-    batched.clear();
+    batchInputs.clear();
   }
 
   private static void dropIfRefused(RawNode.Outcome outcome, List<Input.FromClient> inputs) {
@@ -310,8 +315,8 @@ public final class RaftLoop implements Agent, RaftHandle {
       case Input.Transfer(long to) -> node.transferLeader(to);
       case Input.TransferLeadership(long to, TransferReason reason, var outcome) ->
           transfer.begin(to, reason, outcome);
-      case Input.AskMatchIndexes(CompletableFuture<Map<Long, Long>> answer) ->
-          answer.complete(matches());
+      case Input.AskMatchIndexes(CompletableFuture<Map<Long, Long>> result) ->
+          result.complete(matches());
       case Input.AdvanceTicks(int ticks) -> {
         for (int i = 0; i < ticks; i++) {
           node.tickQuiesced();
@@ -322,12 +327,12 @@ public final class RaftLoop implements Agent, RaftHandle {
           pump.written(work, durable);
       case Input.Applied(Message.StorageApply work) -> applied(work);
       case Input.EntriesLoaded() -> node.entriesLoaded();
-      case Input.ChangeConfiguration(ConfChange change, CompletableFuture<ConfState> inForce) -> {
+      case Input.ChangeConfiguration(ConfChange change, CompletableFuture<ConfState> result) -> {
         ConfState confState = node.applyConfChange(change);
         change.changes().stream()
             .filter(single -> single.kind() == ConfChange.Kind.REMOVE_NODE)
             .forEach(single -> removed(single.nodeId()));
-        inForce.complete(confState);
+        result.complete(confState);
       }
       case Input.Checkpointed(Checkpoint checkpoint) -> logCompactor.checkpointed(checkpoint, pump);
       case Input.CheckpointFailed() -> logCompactor.checkpointFailed();
@@ -339,19 +344,21 @@ public final class RaftLoop implements Agent, RaftHandle {
     snapshotRetries.removed(id);
   }
 
-  private void snapshotLeaves(long to) {
+  private void onSnapshotSending(long to) {
     logCompactor.snapshotLeaves(to, nanoClock.getAsLong());
     snapshotRetries.sending(to);
   }
 
-  /// A member of etcd counts entries as applied, but not a snapshot. Until an entry follows it, the
-  /// member seems to itself far behind and refuses every write, also the one by which it joins.
+  /// Handles the outcome of a snapshot, and proposes an empty entry after a successful one. An etcd
+  /// member counts entries as applied, but not a snapshot. Until it applies another entry, it
+  /// considers itself far behind and refuses every write, including the one with which it joins.
   private void snapshotSent(long to, boolean failed) {
     snapshotRetries.sent(to, failed);
     if (failed) {
       logCompactor.snapshotFailed(to);
     } else if (node.status().softState().role() == Role.LEADER) {
-      // Refused only in a hand-over or with a full log, and either brings entries of its own.
+      // Raft drops this only during a leader transfer or if the log is full. In both cases other
+      // entries follow anyway.
       var _ = node.propose(List.of(Bytes.EMPTY));
     }
   }
@@ -362,10 +369,14 @@ public final class RaftLoop implements Agent, RaftHandle {
     return matches;
   }
 
-  /// A leader refuses proposals while it hands over, and changes of the members that come too soon,
-  /// without telling the member that has sent them on, so these wait with those of its own clients.
-  /// So they do while the disk is behind: they would pile up until no heartbeat leaves any more.
-  /// And so while the log in memory is full. A full queue loses them, as a network may.
+  /// Passes a peer's message to Raft. A forwarded proposal waits in the proposal queue instead:
+  ///
+  /// - during a leader transfer, or if it is a membership change that must be deferred, because
+  ///   Raft would drop it without notifying the sender;
+  /// - while the WAL writer is behind, because the backlog would grow until it blocks heartbeats;
+  /// - while the in-memory log is full.
+  ///
+  /// If that queue is full, the proposal is dropped, as if the network had lost it.
   private void received(Message message) {
     leaderLoss.heard(message.from());
     if (message instanceof Message.TimeoutNow) {
@@ -375,19 +386,21 @@ public final class RaftLoop implements Agent, RaftHandle {
         && (node.isTransferringLeadership()
             || pump.isLogBehind()
             || isFull()
-            || heldChanges.comesTooSoon(proposal))) {
+            || deferredChanges.comesTooSoon(proposal))) {
       var _ = proposals.offer(new Input.Forwarded(proposal));
-    } else if (!mustWait(message)) {
+    } else if (!mustDropAppend(message)) {
       node.step(message);
     }
   }
 
-  /// A follower whose WAL or apply loop is behind takes no further entries once they fill its
-  /// memory. To the leader it is as if they had been lost: it sends them again.
+  /// Returns whether this follower must drop an append. It does so if its WAL or apply loop is
+  /// behind and the entries have reached its memory limit. The leader treats them as lost and sends
+  /// them again.
   ///
-  /// The WAL's queue can stay full for as long as its disk does. Even empty appends are dropped
-  /// then, because their responses would fill the pump and keep heartbeats from being answered.
-  private boolean mustWait(Message message) {
+  /// While the WAL's queue is full, even empty appends are dropped. That can last as long as the
+  /// disk is full, and their responses would fill [ReadyPump] and block the responses to
+  /// heartbeats.
+  private boolean mustDropAppend(Message message) {
     if (!(message instanceof Message.Append append)) {
       return false;
     }
@@ -415,7 +428,7 @@ public final class RaftLoop implements Agent, RaftHandle {
       boolean mustSyncCommit = node.mustSyncCommit();
       Ready ready = node.ready();
       if (node.isTransferringLeadership()) {
-        doubt.begin();
+        staleLeader.begin();
         transfer.sending(ready.messages());
       }
       publish(ready);
@@ -460,10 +473,11 @@ public final class RaftLoop implements Agent, RaftHandle {
     }
   }
 
-  /// That something is applied, or written without a promise that waits for it, is taken note of
-  /// in a later turn: a wake-up of its own would cost more than it is worth.
-  private void answer(Input input) {
-    answers.add(input);
+  /// Queues an input that must not be dropped. Two kinds of input do not wake the loop, because the
+  /// wake-up would cost more than it gains: applied entries that the loop is not waiting for, and
+  /// writes that needed no fsync and carry no responses. A later iteration handles them.
+  private void submitInternal(Input input) {
+    internalInputs.add(input);
     boolean urgent =
         switch (input) {
           case Input.Applied _ -> awaitsApply;
@@ -497,14 +511,14 @@ public final class RaftLoop implements Agent, RaftHandle {
     return taken;
   }
 
-  /// Whether a write waits for this member: for its WAL, or to be applied. One that waits only for
-  /// the other members does not count. Any thread.
+  /// Returns whether a write waits for this member's WAL or apply loop. A write that waits only for
+  /// other members does not count. Thread-safe.
   public boolean hasWaitingWrites(long appliedIndex) {
     return syncing || appliedIndex < view.committed();
   }
 
-  /// A lone client's thread takes its proposal through raft itself. While others are on their way
-  /// it only wakes the loop, so that those that come together are proposed together.
+  /// Queues a proposal. If no other write is in flight, the calling thread runs the loop itself.
+  /// Otherwise it only wakes the loop, so that concurrent proposals are batched.
   private boolean offerFromClient(Input.FromClient input) {
     boolean taken = proposals.offer(input);
     (idle ? invoke : wake).run();
@@ -529,8 +543,8 @@ public final class RaftLoop implements Agent, RaftHandle {
   @Override
   public int step(List<Message> messages) {
     int taken = 0;
-    for (int at = 0; at < messages.size(); at++) {
-      if (inbox.offer(new Input.Received(messages.get(at)))) {
+    for (int i = 0; i < messages.size(); i++) {
+      if (inbox.offer(new Input.Received(messages.get(i)))) {
         taken++;
       }
     }
@@ -548,19 +562,19 @@ public final class RaftLoop implements Agent, RaftHandle {
     offer(new Input.Gone(id));
   }
 
-  /// Goes with the answers: a report that is lost would leave the follower's progress in the
-  /// snapshot state for good. At most 16 are outstanding.
+  /// Uses the queue that never drops inputs, because a lost report would leave the follower's
+  /// progress in the snapshot state forever. At most 16 reports are outstanding.
   @Override
   public void reportSnapshot(long id, boolean failed) {
-    answer(new Input.SnapshotReport(id, failed));
+    submitInternal(new Input.SnapshotReport(id, failed));
   }
 
-  /// Skips part of the first election wait (RAFT-112). Any thread.
+  /// Shortens the first election timeout (RAFT-112). Thread-safe.
   public void advanceTicks(int ticks) {
     offer(new Input.AdvanceTicks(ticks));
   }
 
-  /// Stands for election if nobody leads and this member can (RAFT-33). Any thread.
+  /// Starts an election if no leader is known and this member may campaign (RAFT-33). Thread-safe.
   public void campaign() {
     offer(new Input.Campaign());
   }
@@ -573,22 +587,22 @@ public final class RaftLoop implements Agent, RaftHandle {
   @Override
   public CompletableFuture<Boolean> transferLeadership(long id, TransferReason reason) {
     CompletableFuture<Boolean> outcome = new CompletableFuture<>();
-    answer(new Input.TransferLeadership(id, reason, outcome));
+    submitInternal(new Input.TransferLeadership(id, reason, outcome));
     return outcome;
   }
 
   @Override
   public CompletableFuture<Map<Long, Long>> matchIndexes() {
     CompletableFuture<Map<Long, Long>> matches = new CompletableFuture<>();
-    answer(new Input.AskMatchIndexes(matches));
+    submitInternal(new Input.AskMatchIndexes(matches));
     return matches;
   }
 
   @Override
   public CompletableFuture<ConfState> applyConfChange(ConfChange change) {
-    CompletableFuture<ConfState> inForce = new CompletableFuture<>();
-    answer(new Input.ChangeConfiguration(change, inForce));
-    return inForce;
+    CompletableFuture<ConfState> result = new CompletableFuture<>();
+    submitInternal(new Input.ChangeConfiguration(change, result));
+    return result;
   }
 
   @Override
@@ -601,7 +615,7 @@ public final class RaftLoop implements Agent, RaftHandle {
     return syncStallNanos;
   }
 
-  /// When the next tick is due. It changes with each tick, which the simulation counts.
+  /// Returns when the next tick is due. The simulation counts ticks by the changes of this value.
   public long nextTickNanos() {
     return schedule.nextNanos();
   }
@@ -613,6 +627,6 @@ public final class RaftLoop implements Agent, RaftHandle {
 
   @Override
   public boolean mayHaveSuccessor() {
-    return schedule.isPaused(nanoClock.getAsLong()) || doubt.doubts();
+    return schedule.isPaused(nanoClock.getAsLong()) || staleLeader.doubts();
   }
 }

@@ -4,7 +4,7 @@ import dev.etcdj.raft.trace.TraceSink;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Raft's events as log lines, under the logger name that tools look for.
+/// Logs Raft's events under the logger name `raft`, which log tools expect.
 public final class RaftTraceLog implements TraceSink {
   private static final Logger LOG = LoggerFactory.getLogger("raft");
 

@@ -2,20 +2,20 @@ package dev.etcdj.core.consensus.raftnode;
 
 import dev.etcdj.raft.Role;
 
-/// What the raft loop last published about itself.
+/// The state that the Raft loop last published.
 ///
-/// @param leader 0 when unknown
-/// @param committed highest index known to be committed
-/// @param leaderChanges how often a leader became known that differs from the last known one, or
-///     the same one after a leaderless time (RAFT-133)
+/// @param leader the leader's ID, or 0 if no leader is known
+/// @param committed the highest index that is known to be committed
+/// @param leaderChanges how often this member has learned of a different leader, or of the same
+///     leader after a period without one (RAFT-133)
 public record RaftView(
     long self, long leader, Role role, long term, long committed, long leaderChanges) {
-  /// Whether this member believes it leads.
+  /// Returns whether this member considers itself the leader.
   public boolean isLeader() {
     return leader == self;
   }
 
-  /// Whether a leader is known.
+  /// Returns whether a leader is known.
   public boolean hasLeader() {
     return leader != 0;
   }

@@ -20,14 +20,15 @@ import java.util.function.LongConsumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/// Takes a `Ready` apart: storage work to the log writer, committed entries to the apply loop,
-/// the rest to the peers.
+/// Dispatches the contents of a `Ready`: storage work to the WAL writer, committed entries to the
+/// apply loop, and all other messages to the peers.
 ///
-/// The order of storage work is the order raft gave it, whatever the queues behind it accept.
+/// Storage work keeps the order in which Raft produced it, even when a downstream queue is full.
 @OwnedBy("raft-loop")
 public final class ReadyPump {
-  /// Storage work that may wait here while the log writer's queue is full. No proposal is taken
-  /// then, so it has to carry only terms, votes, and a commit for each append that is in flight.
+  /// The maximum number of appends that wait here while the WAL writer's queue is full. No
+  /// proposals are accepted then, so they contain only terms, votes, and one commit index per
+  /// in-flight append.
   private static final int MAX_WAITING = 1024;
 
   private final long self;
@@ -38,33 +39,35 @@ public final class ReadyPump {
   private final PeerTransport peers;
   private final Deque<WalAppend> waitingForLog = new ArrayDeque<>();
 
-  /// Bounded by what raft hands out before anything of it is applied.
+  /// This queue is bounded, because Raft limits the committed entries that it releases before they
+  /// are applied.
   private final Deque<ApplyTask> waitingForApply = new ArrayDeque<>();
   private final List<Message> outgoing = new ArrayList<>();
   private final AppendTimes times = new AppendTimes();
 
-  /// The rest of one `Ready`, until its commit index is durable. No other is taken meanwhile.
+  /// The remaining messages of a `Ready` whose commit index is not durable yet. No other `Ready` is
+  /// accepted until they are dispatched.
   private @Nullable List<Message> waitingForSync;
 
-  /// When the loop's turn began: by this its appends are timed.
-  private long turnNanos;
+  /// The start time of the loop's current iteration, which is the timestamp of its appends.
+  private long iterationStartNanos;
   private AgentGuard guard = new AgentGuard("raft-loop");
-  private @Nullable Consumer<Input> answers;
+  private @Nullable Consumer<Input> raftLoop;
   private Consumer<Message> step = _ -> {};
 
-  /// Appends that must be durable and are not yet known to be.
+  /// The number of appends that need an fsync and have not been confirmed yet.
   private int undurable;
 
-  /// Since when the first of these waits, or when the one before it became durable.
+  /// When the current wait for an fsync started. Each completed fsync resets it.
   private long waitingSinceNanos;
 
-  /// Weight of the entries that the log writer has and the log in memory does not.
+  /// The size of the entries that were submitted to the WAL and are not in the in-memory log yet.
   private long unwrittenBytes;
-  private LongConsumer snapshotLeaves = _ -> {};
+  private LongConsumer onSnapshotSending = _ -> {};
 
-  /// @param walWriter takes an append, or refuses it while its queue is full
-  /// @param flushLog has the log writer write what need not be synced
-  /// @param applyLoop takes a task, or refuses it while its queue is full
+  /// @param walWriter submits an append, and returns false if the WAL writer's queue is full
+  /// @param flushLog makes the WAL writer write the buffered records that need no fsync
+  /// @param applyLoop submits a task, and returns false if the apply loop's queue is full
   public ReadyPump(
       long self,
       WalLog log,
@@ -80,53 +83,52 @@ public final class ReadyPump {
     this.peers = peers;
   }
 
-  /// @param owner the loop, inside which all else here is called
-  /// @param step receives raft's promises to itself
-  /// @param snapshotLeaves told the receiver of every snapshot that is handed to the peers
+  /// @param owner the guard of the Raft loop, on which all other methods are called
+  /// @param step receives the responses that Raft has addressed to this member
+  /// @param onSnapshotSending is called with the receiver's ID for every outgoing snapshot
   void connect(
       AgentGuard owner,
-      Consumer<Input> answers,
+      Consumer<Input> raftLoop,
       Consumer<Message> step,
-      LongConsumer snapshotLeaves) {
+      LongConsumer onSnapshotSending) {
     this.guard = owner;
-    this.answers = answers;
+    this.raftLoop = raftLoop;
     this.step = step;
-    this.snapshotLeaves = snapshotLeaves;
+    this.onSnapshotSending = onSnapshotSending;
   }
 
-  /// Where messages to others go.
   PeerTransport peers() {
     return peers;
   }
 
-  /// A turn of the loop begins.
+  /// Records the start time of an iteration of the loop.
   void turnBegins(long nanos) {
-    turnNanos = nanos;
+    iterationStartNanos = nanos;
   }
 
-  /// Whether another `Ready` may be taken. What waits to be applied has no say: raft itself hands
-  /// out only so many bytes that are not applied. A member whose apply loop is busy for minutes,
-  /// with a leader's snapshot or a full disk, has to go on voting and answering heartbeats.
+  /// Returns whether the pump can accept another `Ready`. The apply backlog does not count, because
+  /// Raft already limits it. The apply loop may be blocked for minutes by a leader's snapshot or a
+  /// full disk, and the member must still vote and respond to heartbeats.
   boolean accepts() {
     return waitingForLog.size() < MAX_WAITING && waitingForSync == null;
   }
 
-  /// Whether client proposals may be taken: not while the disk is behind.
+  /// Returns whether the loop may take client proposals, which it may not while storage is behind.
   boolean acceptsProposals() {
     return !isLogBehind() && waitingForApply.isEmpty() && waitingForSync == null;
   }
 
-  /// Whether the log writer's queue is full.
+  /// Returns whether the WAL writer's queue is full.
   boolean isLogBehind() {
     return !waitingForLog.isEmpty();
   }
 
-  /// Whether everything that must be durable is.
+  /// Returns whether all appends that need an fsync are durable.
   boolean isDurable() {
     return undurable == 0;
   }
 
-  /// How long nothing has become durable although something must; 0 when nothing must.
+  /// Returns how long appends have waited for an fsync without any completing, or 0 if none waits.
   long syncStallNanos(long now) {
     return undurable == 0 ? 0 : now - waitingSinceNanos;
   }
@@ -135,19 +137,19 @@ public final class ReadyPump {
     return unwrittenBytes;
   }
 
-  /// Whether committed entries wait for a place in the apply loop's queue.
+  /// Returns whether committed entries wait because the apply loop's queue is full.
   boolean awaitsApply() {
     return !waitingForApply.isEmpty();
   }
 
-  /// Bounds how long a commit index that came alone waits to be written.
+  /// Flushes the WAL, so that a commit index without entries is written within one tick.
   void tick() {
     flushLog.run();
   }
 
-  /// Offers again what did not fit.
+  /// Resubmits the work that found a queue full.
   ///
-  /// @return whether anything fitted
+  /// @return whether any work was accepted
   boolean retry() {
     boolean moved = false;
     while (!waitingForLog.isEmpty() && walWriter.test(waitingForLog.peekFirst())) {
@@ -186,7 +188,7 @@ public final class ReadyPump {
         case Message.StorageAppend work -> write(work, mustSync || work.snapshot() != null);
         case Message.StorageApply work -> apply(work);
         case Message.InstallSnapshot snapshot -> {
-          snapshotLeaves.accept(snapshot.to());
+          onSnapshotSending.accept(snapshot.to());
           outgoing.add(snapshot);
         }
         case Message.Remote remote -> outgoing.add(remote);
@@ -197,28 +199,29 @@ public final class ReadyPump {
     flushOutgoing();
   }
 
-  /// The log writer is done: what it wrote becomes the durable log, then the promises that waited
-  /// for it are kept. A snapshot goes to the apply loop before raft may hand out later entries.
+  /// Handles a completed WAL write: adds its contents to the in-memory log, and then sends the
+  /// responses that waited for it. A snapshot goes to the apply loop before Raft can release later
+  /// entries.
   void written(Message.StorageAppend work, boolean durable) {
     guard.check();
     if (durable) {
       undurable--;
-      waitingSinceNanos = turnNanos;
+      waitingSinceNanos = iterationStartNanos;
     }
     Snapshot snapshot = work.snapshot();
     if (snapshot != null) {
       log.applySnapshot(snapshot);
-      hand(new ApplyTask.Install(snapshot, () -> {}));
+      submit(new ApplyTask.Install(snapshot, () -> {}));
     }
     if (work.hardState() != null) {
       log.memory().setHardState(work.hardState());
     }
     log.memory().append(work.entries());
     if (!work.entries().isEmpty()) {
-      times.durable(work.entries().getLast().index(), turnNanos);
+      times.durable(work.entries().getLast().index(), iterationStartNanos);
     }
     unwrittenBytes -= MemoryLog.heapBytesOf(work.entries());
-    promise(work.responses());
+    sendResponses(work.responses());
     if (waitingForSync != null && isDurable()) {
       dispatch(waitingForSync, false);
       waitingForSync = null;
@@ -226,7 +229,7 @@ public final class ReadyPump {
     flushOutgoing();
   }
 
-  private void promise(List<Message> responses) {
+  private void sendResponses(List<Message> responses) {
     for (Message response : responses) {
       if (response.to() == self) {
         step.accept(response);
@@ -236,28 +239,29 @@ public final class ReadyPump {
     }
   }
 
-  /// Writes a snapshot mark, then lets go of the log before it.
+  /// Writes a snapshot record to the WAL, and runs `durable` once the record is durable.
   void mark(Checkpoint checkpoint, Runnable durable) {
     guard.check();
     WalSnapshot snapshot =
         new WalSnapshot(checkpoint.index(), checkpoint.term(), checkpoint.confState());
-    hand(new WalAppend(snapshot, List.of(), null, WalAppend.Promise.DURABLE, durable));
+    submit(new WalAppend(snapshot, List.of(), null, WalAppend.Promise.DURABLE, durable));
   }
 
-  /// A promise about what is durable already, as a follower's when it learns a commit index, waits
-  /// for no disk: it is kept at once, and the commit index is written with whatever comes next.
+  /// Submits `work` to the WAL writer. Responses that acknowledge only durable data are sent
+  /// immediately, such as when a follower learns a new commit index. That commit index is written
+  /// with the next append.
   private void write(Message.StorageAppend work, boolean mustSync) {
     if (!mustSync && undurable == 0) {
-      promise(work.responses());
+      sendResponses(work.responses());
       work = work.withoutResponses();
     }
     Snapshot snapshot = work.snapshot();
-    WalSnapshot mark =
+    WalSnapshot snapshotRecord =
         snapshot == null
             ? null
             : new WalSnapshot(snapshot.index(), snapshot.term(), snapshot.confState());
     if (mustSync && undurable++ == 0) {
-      waitingSinceNanos = turnNanos;
+      waitingSinceNanos = iterationStartNanos;
     }
     unwrittenBytes += MemoryLog.heapBytesOf(work.entries());
     WalAppend.Promise promise =
@@ -265,27 +269,35 @@ public final class ReadyPump {
             ? WalAppend.Promise.DURABLE
             : work.responses().isEmpty() ? WalAppend.Promise.NONE : WalAppend.Promise.ORDERED;
     if (!work.entries().isEmpty()) {
-      times.appended(work.entries().getLast().index(), turnNanos);
+      times.appended(work.entries().getLast().index(), iterationStartNanos);
     }
     Input.Written written = new Input.Written(work, mustSync);
-    hand(new WalAppend(mark, work.entries(), work.hardState(), promise, () -> answer(written)));
+    submit(
+        new WalAppend(
+            snapshotRecord,
+            work.entries(),
+            work.hardState(),
+            promise,
+            () -> notifyRaftLoop(written)));
   }
 
   private void apply(Message.StorageApply work) {
-    EntryTimes passed =
+    EntryTimes entryTimes =
         work.entries().isEmpty()
             ? EntryTimes.UNKNOWN
-            : times.committed(work.entries().getLast().index(), turnNanos);
-    hand(new ApplyTask.Entries(work.entries(), passed, () -> answer(new Input.Applied(work))));
+            : times.committed(work.entries().getLast().index(), iterationStartNanos);
+    submit(
+        new ApplyTask.Entries(
+            work.entries(), entryTimes, () -> notifyRaftLoop(new Input.Applied(work))));
   }
 
-  private void hand(WalAppend append) {
+  private void submit(WalAppend append) {
     if (!waitingForLog.isEmpty() || !walWriter.test(append)) {
       waitingForLog.addLast(append);
     }
   }
 
-  private void hand(ApplyTask task) {
+  private void submit(ApplyTask task) {
     if (!waitingForApply.isEmpty() || !applyLoop.test(task)) {
       waitingForApply.addLast(task);
     }
@@ -298,8 +310,8 @@ public final class ReadyPump {
     }
   }
 
-  private void answer(Input input) {
-    Consumer<Input> to = answers;
+  private void notifyRaftLoop(Input input) {
+    Consumer<Input> to = raftLoop;
     if (to == null) {
       throw new IllegalStateException("not connected");
     }

@@ -5,11 +5,12 @@ import dev.etcdj.raft.RawNode;
 import java.util.HashMap;
 import java.util.Map;
 
-/// Backs off from a follower that cannot take a snapshot, as when its disk is full. Raft sends the
-/// next one at the first heartbeat after it hears of the failure, so it hears of it later.
+/// Backs off from a follower that cannot accept a snapshot, for example because its disk is full.
+/// Raft sends the next snapshot at the first heartbeat after a failure is reported, so this class
+/// delays the report.
 ///
-/// The first failure is reported at once. Each further one in a row waits an election timeout
-/// longer, up to [#MAX_PAUSE_ELECTIONS].
+/// The first failure is reported immediately. Each further consecutive failure is delayed by one
+/// more election timeout, up to [#MAX_PAUSE_ELECTIONS].
 @OwnedBy("raft-loop")
 final class SnapshotRetries {
   private static final int MAX_PAUSE_ELECTIONS = 5;
@@ -17,10 +18,10 @@ final class SnapshotRetries {
   private final RawNode node;
   private final int electionTicks;
 
-  /// By follower, the election timeouts that its next failure waits.
+  /// For each follower, the number of election timeouts by which to delay its next failure report.
   private final Map<Long, Integer> nextPauses = new HashMap<>();
 
-  /// By follower, the ticks until its failure is reported.
+  /// For each follower, the number of ticks until its failure is reported.
   private final Map<Long, Integer> ticksLeft = new HashMap<>();
 
   SnapshotRetries(RawNode node, int electionTicks) {
@@ -28,7 +29,7 @@ final class SnapshotRetries {
     this.electionTicks = electionTicks;
   }
 
-  /// A snapshot leaves, to which a failure that still waits does not apply.
+  /// Cancels a delayed failure report, because it does not apply to the new snapshot being sent.
   void sending(long to) {
     ticksLeft.remove(to);
   }

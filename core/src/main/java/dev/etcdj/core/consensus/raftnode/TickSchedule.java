@@ -1,17 +1,17 @@
 package dev.etcdj.core.consensus.raftnode;
 
-/// When raft's clock ticks, and the member's one detector of pauses: a tick that is very late shows
-/// that the process did not run. That time is not made up, because a burst of ticks would only make
-/// a member that was paused campaign.
+/// Schedules Raft's ticks, and is the member's only pause detector: a very late tick shows that the
+/// process was not running. Missed ticks are skipped, because a burst of ticks would make a member
+/// campaign after a pause.
 ///
-/// The raft loop ticks; any thread may ask about pauses.
+/// The Raft loop advances the schedule, and any thread may query the pauses.
 final class TickSchedule {
-  /// A tick that is later than so many shows a pause.
+  /// A tick that is late by more than this many intervals indicates a pause.
   private static final int PAUSE_TICKS = 3;
 
   private final long intervalNanos;
 
-  // Written under the monitor. Whoever renews a lease reads it without.
+  // Written under the monitor. The threads that renew leases read it without the monitor.
   private volatile long nextNanos;
 
   private long pausedNanos;
@@ -21,14 +21,14 @@ final class TickSchedule {
     this.nextNanos = ticks.nanoClock().getAsLong() + intervalNanos;
   }
 
-  /// 0 when a tick is due.
+  /// Returns 0 if a tick is due.
   long nanosUntilDue(long now) {
     return Math.max(0, nextNanos - now);
   }
 
-  /// Takes the tick that is due.
+  /// Consumes the tick that is due and schedules the next one.
   ///
-  /// @return by how many nanoseconds it is late
+  /// @return the delay of this tick in nanoseconds
   synchronized long take(long now) {
     long late = now - nextNanos;
     pausedNanos = pausedNanos(now);
@@ -36,17 +36,18 @@ final class TickSchedule {
     return late;
   }
 
-  /// Whether a pause has lasted until `now`. Another thread may run before the raft loop does.
+  /// Returns whether a pause has lasted until `now`. After a pause, another thread may run before
+  /// the Raft loop has noticed it.
   boolean isPaused(long now) {
     return now - nextNanos > PAUSE_TICKS * intervalNanos;
   }
 
-  /// The length of all pauses up to `now`.
+  /// Returns the total length of all pauses up to `now`.
   synchronized long pausedNanos(long now) {
     return pausedNanos + (isPaused(now) ? now - nextNanos : 0);
   }
 
-  /// When the next tick is due.
+  /// Returns when the next tick is due.
   long nextNanos() {
     return nextNanos;
   }

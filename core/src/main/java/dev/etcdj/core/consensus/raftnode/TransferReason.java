@@ -2,15 +2,15 @@ package dev.etcdj.core.consensus.raftnode;
 
 import java.util.Locale;
 
-/// Why a leader transfers leadership.
+/// The reason for a leader transfer.
 ///
-/// @param text for the log
+/// @param text the description to log
 public record TransferReason(Kind kind, String text) {
   /// A client or another member asked for the transfer.
   public static final TransferReason REQUESTED =
       new TransferReason(Kind.REQUEST, "move-leader or a membership change asked for it");
 
-  /// The label under which transfers are counted.
+  /// The category under which the metrics count a transfer.
   public enum Kind {
     REQUEST,
     SHUTDOWN,
@@ -18,7 +18,7 @@ public record TransferReason(Kind kind, String text) {
     PRIORITY,
     CORRUPTION;
 
-    /// The value of the metric's label.
+    /// Returns the value of the metric's label.
     public String label() {
       return name().toLowerCase(Locale.ROOT);
     }

@@ -19,31 +19,33 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// The durable log as raft reads it. The newest entries are in a [MemoryLog], and the older ones
-/// only in the WAL (ADR 40).
+/// Gives Raft read access to the durable log. The newest entries are in a [MemoryLog], and the
+/// older ones only in the WAL (ADR 40).
 ///
 /// ```
 /// compacted │ in the WAL: committed │ also in memory: not applied, or not sent │
 ///           firstIndex              memory.firstIndex                  lastIndex
 /// ```
 ///
-/// The raft loop never waits for the WAL. A request for older entries starts a read and returns
-/// none; raft asks again when the read has ended. The result is handed out once and not cached. If
-/// the read has failed, the log is compacted, so that the follower gets a snapshot.
+/// The Raft loop never waits for the WAL. A request for older entries starts an asynchronous read
+/// and returns no entries. Raft repeats the request when the read has finished. The result is
+/// returned once and not cached. If the read fails, the log is compacted, so that the follower gets
+/// a snapshot.
 ///
 /// Invariants: compactedIndex ≤ applied, and compactedIndex < memory.firstIndex.
 @OwnedBy("raft-loop")
 public final class WalLog implements LogReader {
   private static final Logger LOG = LoggerFactory.getLogger(WalLog.class);
 
-  /// The most reads that are under way or not handed out yet. Further followers wait for a place.
+  /// The maximum number of reads that are in progress or whose result Raft has not taken yet.
+  /// Further followers must wait.
   private static final int MAX_READS = 4;
 
   private final MemoryLog memory;
   private final WalReader wal;
   private final long readBytes;
 
-  /// By the index of their first entry.
+  /// The reads, by the index of their first entry.
   private final Map<Long, CompletableFuture<List<Entry>>> reads = new HashMap<>();
 
   private long compactedIndex;
@@ -52,7 +54,7 @@ public final class WalLog implements LogReader {
   private Runnable onLoaded = () -> {};
   private Supplier<ConfState> confState = () -> ConfState.EMPTY;
 
-  /// @param memory its snapshot is the WAL's newest snapshot record
+  /// @param memory the in-memory log, whose snapshot is the WAL's newest snapshot record
   /// @param compactedIndex the index of that snapshot, or a lower one that `wal` holds
   /// @param applied the index of the last entry that the store holds
   /// @param readBytes the size of one read
@@ -69,8 +71,8 @@ public final class WalLog implements LogReader {
     this.readBytes = readBytes;
   }
 
-  /// @param onLoaded runs on any thread when a read has ended
-  /// @param confState gives the configuration as of the last applied entry
+  /// @param onLoaded runs on any thread when a read has finished
+  /// @param confState returns the configuration as of the last applied entry
   void connect(Runnable onLoaded, Supplier<ConfState> confState) {
     this.onLoaded = onLoaded;
     this.confState = confState;
@@ -80,7 +82,7 @@ public final class WalLog implements LogReader {
     return memory;
   }
 
-  /// Returns the index up to which the store has applied the log, or is installing a snapshot.
+  /// Returns the applied index. A snapshot that is still being installed counts as applied.
   long applied() {
     return applied;
   }
@@ -89,7 +91,7 @@ public final class WalLog implements LogReader {
     applied = Math.max(applied, index);
   }
 
-  /// Replaces the whole log by a leader's snapshot.
+  /// Replaces the whole log with a leader's snapshot.
   void applySnapshot(Snapshot snapshot) {
     if (memory.applySnapshot(snapshot) == MemoryLog.Change.DONE) {
       compactedIndex = snapshot.index();
@@ -98,7 +100,8 @@ public final class WalLog implements LogReader {
     }
   }
 
-  /// Makes a follower that lacks the applied entry at `index` need a snapshot.
+  /// Compacts the log up to the applied entry at `index`. A follower that lacks that entry then
+  /// needs a snapshot.
   void compact(long index) {
     if (index > compactedIndex && term(index) instanceof Term(long term)) {
       compactedIndex = index;
@@ -107,7 +110,8 @@ public final class WalLog implements LogReader {
     }
   }
 
-  /// Drops the results of reads that raft has not taken, and compacts what the WAL has deleted.
+  /// Drops the read results that Raft has not taken, and compacts the entries that the WAL has
+  /// deleted.
   void tick() {
     reads.values().removeIf(CompletableFuture::isDone);
     compactDeleted();
@@ -116,12 +120,12 @@ public final class WalLog implements LogReader {
   private void compactDeleted() {
     long oldest = wal.firstIndex();
     if (oldest > firstIndex()) {
-      // The term before the oldest entry is unknown, so that entry is given up too.
+      // The term before the oldest entry is unknown, so that entry is compacted too.
       compact(Math.min(oldest, applied));
     }
   }
 
-  /// Whether a read is under way, or not handed out yet.
+  /// Returns whether a read is in progress, or has a result that Raft has not taken yet.
   boolean isReading() {
     return !reads.isEmpty();
   }
@@ -179,13 +183,13 @@ public final class WalLog implements LogReader {
     return List.of();
   }
 
-  /// A member that cannot read an entry that it has yet to apply stops.
+  /// Handles a failed read. If the entry has not been applied yet, the member must stop.
   ///
   /// @param failure null if the entry's segment was deleted
   private void readFailed(long index, @Nullable Throwable failure) {
     if (index > applied) {
-      if (failure instanceof StorageException damage) {
-        throw damage;
+      if (failure instanceof StorageException storageFailure) {
+        throw storageFailure;
       }
       throw new InvariantViolation("the WAL has lost entry " + index + " before it was applied");
     }
@@ -227,7 +231,8 @@ public final class WalLog implements LogReader {
     return memory.initialState();
   }
 
-  /// What is sent for it is the store's contents, which are at least as new.
+  /// Returns only the metadata of a snapshot. The follower receives the store's contents, which are
+  /// at least as new.
   @Override
   public @Nullable Snapshot snapshot() {
     return term(applied) instanceof Term(long term)

@@ -1,4 +1,4 @@
-/// Runs the Raft state machine of the module `raft` in a loop, and passes its output on.
+/// Runs the Raft state machine of the module `raft` in a loop, and dispatches its output.
 ///
 /// Read in this order: [RaftHandle] (the interface for other threads), [RaftLoop], [ReadyPump]
 /// (distributes a `Ready`), [WalLog] (the durable log), [LogCompactor] (writes snapshot records
@@ -8,14 +8,15 @@
 /// |---|---|---|---|
 /// | raft-loop | RawNode, WalLog, ticks | bounded queues | wal-sync, wal-read, apply-loop, peers |
 ///
-/// The inbox holds 4096 messages. The queue of storage responses is bounded by the work that the
-/// loop has handed out. One thread at a time runs the loop; see `AgentRunner` for which one.
+/// [RaftLoop.Capacity] limits the inbox and the proposal queue. The queue of storage responses is
+/// bounded by the work that the loop has submitted. One thread at a time runs the loop;
+/// `AgentRunner` decides which one.
 ///
 /// The loop never blocks. If the disk stalls, the WAL's queue fills, the loop stops taking
-/// proposals, and clients are refused once the inbox is full. Heartbeats continue.
+/// proposals, and clients are refused once the proposal queue is full. Heartbeats continue.
 ///
-/// Invariants: a message that promises durability is sent only after the WAL has confirmed the
-/// write. Storage work is passed on in Raft's order. applied ≤ committed.
+/// Invariants: a message that acknowledges a write is sent only after the WAL has made the write
+/// durable. Storage work is submitted in the order in which Raft produced it. applied ≤ committed.
 @NullMarked
 package dev.etcdj.core.consensus.raftnode;
 
