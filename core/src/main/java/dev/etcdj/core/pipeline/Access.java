@@ -9,9 +9,9 @@ import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.proto.status.RpcError;
 import org.jspecify.annotations.Nullable;
 
-/// The two stages that look at the caller: who he is, and whether he may. Decides nothing itself:
-/// an [Authenticator] knows the one, [AuthState] the other. While authentication is off, both cost
-/// a look at a flag.
+/// Authenticates and authorizes callers. It delegates both decisions: an [Authenticator] identifies
+/// the caller, and [AuthState] checks its permissions. While authentication is disabled, each step
+/// only reads a flag.
 public final class Access {
   private static final ReadCallback IGNORED =
       new ReadCallback() {
@@ -30,86 +30,88 @@ public final class Access {
     this.state = state;
   }
 
-  /// Who called; null when `waiting` will be called back.
-  public @Nullable AuthInfo authenticate(Call call, ReadCallback waiting) {
+  /// Returns the caller's identity, or null if it is not known yet and `callback` will be called.
+  public @Nullable AuthInfo authenticate(Call call, ReadCallback callback) {
     if (!state.auth().current().enabled()) {
       return AuthInfo.NONE;
     }
-    AuthInfo who = authenticator.authenticate(call, waiting);
-    if (who != null && call instanceof CallLifecycle<?> lifecycle) {
-      lifecycle.authenticated(who.user());
+    AuthInfo principal = authenticator.authenticate(call, callback);
+    if (principal != null && call instanceof CallLifecycle<?> lifecycle) {
+      lifecycle.authenticated(principal.user());
     }
-    return who;
+    return principal;
   }
 
-  /// As above, but the caller is anonymous if `operation` ignores its identity.
-  @Nullable AuthInfo authenticate(Operation<?> operation, Call call, ReadCallback waiting) {
-    return operation.identifiesCaller() ? authenticate(call, waiting) : AuthInfo.NONE;
+  /// Authenticates the caller, or treats it as anonymous if `operation` ignores its identity.
+  @Nullable AuthInfo authenticate(Operation<?> operation, Call call, ReadCallback callback) {
+    return operation.identifiesCaller() ? authenticate(call, callback) : AuthInfo.NONE;
   }
 
   /// Authenticates a caller without waiting. A token that is still unknown is invalid.
   AuthInfo authenticateNow(Operation<?> operation, Call call) {
-    AuthInfo who = authenticate(operation, call, IGNORED);
-    if (who == null) {
+    AuthInfo principal = authenticate(operation, call, IGNORED);
+    if (principal == null) {
       throw RpcError.INVALID_AUTH_TOKEN.exception();
     }
-    return who;
+    return principal;
   }
 
   AuthState current() {
     return state.auth().current();
   }
 
-  /// Each change of users or roles replaces the immutable [AuthState].
+  /// Compares by identity, because each change of users or roles replaces the immutable
+  /// [AuthState].
   @SuppressWarnings("ReferenceEquality")
   boolean hasChangedSince(@Nullable AuthState earlier) {
     return current() != earlier;
   }
 
-  /// Whether the caller may have `request` served now. When not, either the call has been ended
-  /// with the reason, or `waiting` will be called back and has to ask again.
+  /// Authenticates and authorizes the caller. If this returns false, either the call has been ended
+  /// with the error, or `callback` will be called and must repeat the check.
   public <Q extends MessageLite> boolean permits(
-      Operation<Q> operation, Q request, Call call, ReadCallback waiting) {
-    return admitted(operation, request, call, waiting) != null;
+      Operation<Q> operation, Q request, Call call, ReadCallback callback) {
+    return admitted(operation, request, call, callback) != null;
   }
 
-  /// As [#permits], and who it is; null when he may not. Throws nothing: some callers have nobody
-  /// above them who would answer.
+  /// Works like [#permits], but returns the caller's identity, or null instead of
+  /// false. It ends the call rather than throwing, because it also runs in callbacks, where no code
+  /// would send the error to the client.
   public <Q extends MessageLite> @Nullable AuthInfo admitted(
-      Operation<Q> operation, Q request, Call call, ReadCallback waiting) {
+      Operation<Q> operation, Q request, Call call, ReadCallback callback) {
     try {
-      AuthInfo who = authenticate(operation, call, waiting);
-      if (who != null) {
-        authorize(who, operation, request);
+      AuthInfo principal = authenticate(operation, call, callback);
+      if (principal != null) {
+        authorize(principal, operation, request);
       }
-      return who;
+      return principal;
     } catch (EtcdException e) {
       call.fail(e);
       return null;
     }
   }
 
-  /// @throws EtcdException if `who` lacks the permission
-  <Q extends MessageLite> void authorize(AuthInfo who, Operation<Q> operation, Q request) {
-    EtcdException refusal = refusal(who, operation, request);
+  /// @throws EtcdException if `principal` lacks the permission
+  <Q extends MessageLite> void authorize(AuthInfo principal, Operation<Q> operation, Q request) {
+    EtcdException refusal = refusal(principal, operation, request);
     if (refusal != null) {
       throw refusal;
     }
   }
 
-  /// Why `who` may not, or null.
+  /// Returns an error if `principal` lacks [Operation#permissionToBegin], and otherwise null.
   public <Q extends MessageLite> @Nullable EtcdException refusal(
-      AuthInfo who, Operation<Q> operation, Q request) {
+      AuthInfo principal, Operation<Q> operation, Q request) {
     AuthState auth = state.auth().current();
     return auth.enabled()
-        ? auth.refusal(who, operation.permissionToBegin(request), state.leases())
+        ? auth.refusal(principal, operation.permissionToBegin(request), state.leases())
         : null;
   }
 
-  /// Throws when users or roles have changed since `who` was recognised: what was read for him
-  /// meanwhile may be more than he may see (KV-50).
-  public static void requireCurrent(AuthInfo who, ReplicatedState state) {
-    if (who.revision() != 0 && who.revision() != state.auth().current().revision()) {
+  /// Throws if users or roles have changed since `principal` was authenticated. The caller may have
+  /// lost the permission for the data that was read in the meantime (KV-50).
+  public static void requireCurrent(AuthInfo principal, ReplicatedState state) {
+    if (principal.revision() != 0 && principal.revision() != state.auth().current().revision()) {
       throw RpcError.AUTH_OLD_REVISION.exception();
     }
   }

@@ -4,14 +4,15 @@ import dev.etcdj.core.consensus.read.ReadCallback;
 import dev.etcdj.core.statemachine.auth.AuthInfo;
 import org.jspecify.annotations.Nullable;
 
-/// Finds out who a caller is. Asked for every call while authentication is on, on its loop.
+/// Identifies the caller of a call. While authentication is enabled, it runs for every call, on the
+/// call's event loop.
 @FunctionalInterface
 public interface Authenticator {
-  /// Who made `call`. Throws an [dev.etcdj.proto.status.EtcdException] when what he says of himself
-  /// is not true.
+  /// Returns the caller's identity. Throws an [dev.etcdj.proto.status.EtcdException] if its
+  /// credentials are invalid.
   ///
-  /// @param waiting is called back when the caller cannot be recognised yet, because this member
-  ///     has not applied the entry that made his token; whoever asks then asks again
-  /// @return null when `waiting` will be called
-  @Nullable AuthInfo authenticate(Call call, ReadCallback waiting);
+  /// @param callback is called later if this member has not yet applied the entry that created the
+  ///     caller's token. It must then repeat the authentication
+  /// @return null if `callback` will be called
+  @Nullable AuthInfo authenticate(Call call, ReadCallback callback);
 }

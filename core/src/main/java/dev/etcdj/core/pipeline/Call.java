@@ -2,24 +2,27 @@ package dev.etcdj.core.pipeline;
 
 import dev.etcdj.proto.status.EtcdException;
 
-/// A call as its operation sees it, whatever the transport. It lives on its [CallExecutor]; every
-/// method must be called there unless it says otherwise.
+/// A call as its operation sees it, on any transport. Its methods must be called on its event loop,
+/// the [CallExecutor], unless they say otherwise.
 public interface Call extends CallOrigin {
-  /// Whether nothing that is sent from now on reaches anybody.
+  /// Whether the call has ended, so that further messages and errors are dropped.
   boolean hasEnded();
 
-  /// Runs `action` once when the call has ended, in whatever way: its last byte was sent, or the
-  /// caller is gone. Several run in their order.
+  /// Runs `action` once when the call is closed, whether its last byte was sent or its client has
+  /// left. Actions run in the order in which they were added.
   void onClose(Runnable action);
 
-  /// Ends the call with an error; a call that has ended already stays as it is.
-  void fail(EtcdException why);
+  /// Ends the call with an error, unless it has ended already. Other threads than the call's event
+  /// loop must use [#failed].
+  void fail(EtcdException error);
 
-  /// As [#fail], from any thread.
-  void failed(EtcdException why);
+  /// Runs [#fail] on the call's event loop. Thread-safe, so it also serves as the failure callback
+  /// of whatever the call waits for.
+  void failed(EtcdException error);
 
-  /// As [#failed], for a stream that its client will resume: it may first be told where it stands.
-  default void move(EtcdException why) {
-    failed(why);
+  /// Works like [#failed], for a stream that its client will resume on another member. The stream
+  /// may first send its progress; see [StreamHandler#beforeMove].
+  default void move(EtcdException error) {
+    failed(error);
   }
 }

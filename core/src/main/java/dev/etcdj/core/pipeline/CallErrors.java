@@ -6,25 +6,27 @@ import dev.etcdj.proto.status.RpcError;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Decides what a caller is told when the server ends its call. Nothing that the server does by
-/// itself looks to a client as if it had cancelled.
+/// Chooses the error that a client gets when the server ends its call. The server never uses
+/// `CANCELED` for its own decisions, because the client would take that for its own cancellation.
 public final class CallErrors {
   private static final Logger LOG = LoggerFactory.getLogger(CallErrors.class);
 
   private CallErrors() {}
 
-  /// Ends `call` because of what was thrown while it was served; nothing else is harmed.
+  /// Ends `call` with the error for an exception that its operation threw. Other calls are not
+  /// affected.
   public static void thrown(Call call, String operation, RuntimeException cause) {
     call.fail(of(operation, cause));
   }
 
-  /// The error for what was thrown. Logs it unless it is meant for the client.
+  /// Converts an exception to the error for the client. Any other exception than an [EtcdException]
+  /// is logged and becomes an internal error.
   public static EtcdException of(String operation, RuntimeException cause) {
     if (cause instanceof EtcdException error) {
       return error;
     }
     var line = LOG.atError();
-    // What a disk has done is told by its words.
+    // The message of a storage error explains it, so the stack trace is left out.
     line =
         cause instanceof StorageException
             ? line.addKeyValue("error", cause.getMessage())
@@ -33,13 +35,13 @@ public final class CallErrors {
     return new EtcdException(RpcError.Code.INTERNAL, "internal error");
   }
 
-  /// The member is stopping, or the state that the call waited on is gone with no other in its
-  /// place.
+  /// The error for when the member is stopping, or the state that the call waited on was closed
+  /// without a replacement.
   public static EtcdException stopped() {
     return RpcError.STOPPED.exception();
   }
 
-  /// There is no leader, and the caller wants one.
+  /// The error for a call that requires a leader while there is none.
   static EtcdException noLeader() {
     return RpcError.NO_LEADER.exception();
   }
@@ -53,19 +55,19 @@ public final class CallErrors {
         || text.equals(RpcError.PROPOSAL_DROPPED.text());
   }
 
-  /// Whether `error` is one of the ends of a proposal that was not applied in time (KV-25).
+  /// Whether `error` is one of the timeouts of a proposal that was not applied in time (KV-25).
   public static boolean isTimeout(EtcdException error) {
     return error.text().startsWith(RpcError.TIMEOUT.text())
         || error.text().equals(RpcError.CONTEXT_DEADLINE_EXCEEDED.text());
   }
 
-  /// The request may have been applied, and its response cannot be delivered. etcd's clients know
-  /// the timeout as the error that leaves the outcome unknown.
+  /// The error for a request that may have been applied, and whose response cannot be delivered. It
+  /// is the timeout, because etcd's clients treat that as an unknown outcome.
   public static EtcdException outcomeUnknown() {
     return RpcError.TIMEOUT.exception();
   }
 
-  /// The response exceeds what a gRPC message can hold.
+  /// The error for a response that exceeds the maximum size of a gRPC message.
   static EtcdException responseTooLarge() {
     return new EtcdException(
         RpcError.Code.RESOURCE_EXHAUSTED, "trying to send message larger than max (2147483647)");

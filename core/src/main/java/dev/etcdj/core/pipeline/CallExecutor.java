@@ -1,33 +1,33 @@
 package dev.etcdj.core.pipeline;
 
-/// The one thread that a call lives on. What the call is and does is touched there only, so it
-/// needs no locks.
+/// The event loop of a call. Only this thread accesses the call's state, so the call needs no
+/// locks.
 public interface CallExecutor {
   /// Returns a key that is equal for all executors of one thread.
   default Object thread() {
     return this;
   }
 
-  /// Runs `task` there: at once when called there. Any thread.
+  /// Runs `task` on the event loop, immediately if that is the current thread. Thread-safe.
   void execute(Runnable task);
 
-  /// Runs `task` there, never before this returns. Any thread.
+  /// Queues `task` on the event loop, even if that is the current thread. Thread-safe.
   void enqueue(Runnable task);
 
-  /// Runs `task` after the thread has next polled its sockets and handled what it found. On the
-  /// thread itself only.
+  /// Runs `task` after the event loop has next polled its sockets and handled their events. Must be
+  /// called on the event loop.
   default void enqueueAfterPoll(Runnable task) {
     enqueue(task);
   }
 
-  /// Runs `task` there after a delay. On the thread itself only.
+  /// Runs `task` after a delay. Must be called on the event loop.
   ///
-  /// @return false if the thread has no timers, in which case `task` never runs
+  /// @return false if the event loop has no timers, in which case `task` never runs
   default boolean tryEnqueueAfter(long delayNanos, Runnable task) {
     return false;
   }
 
-  /// Runs `task` when its turn comes among work that can wait. On the thread itself only. A call
-  /// has one such task at most.
+  /// Queues `task` with low priority. Must be called on the event loop. A call has at most one such
+  /// task at a time.
   void enqueueBackground(Runnable task);
 }

@@ -8,8 +8,8 @@ import java.util.Objects;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
-/// What unary and streaming calls share, on every transport: a call is admitted, finishes once with
-/// a response or an error, and is closed once, which releases everything that it holds.
+/// The base class of unary and streaming calls, on every transport. A call is admitted, finishes
+/// once with a response or an error, and is closed once, which releases everything that it holds.
 ///
 /// An adapter calls [#admit] when the call opens and [#close] when the transport is done with it.
 @OwnedBy("event-loop")
@@ -21,7 +21,7 @@ public abstract sealed class CallLifecycle<P extends Permit> implements Call
   private @Nullable Runnable onClose;
   private String user = "";
 
-  /// Set once, by the loop or by the thread of a large read, whichever ends the call.
+  /// Set once, by the thread that ends the call: the event loop or the worker of a large read.
   private final AtomicBoolean finished = new AtomicBoolean();
 
   CallLifecycle(Pipeline pipeline, CallOrigin origin) {
@@ -31,7 +31,7 @@ public abstract sealed class CallLifecycle<P extends Permit> implements Call
 
   /// Acquires the call's permit.
   ///
-  /// @return false if the call was refused, and the error is sent
+  /// @return false if the call was refused, in which case the error has been sent
   public final boolean admit() {
     try {
       permit = acquirePermit(pipeline.policy());
@@ -42,7 +42,8 @@ public abstract sealed class CallLifecycle<P extends Permit> implements Call
     }
   }
 
-  /// Admits the call with a permit that the caller has acquired, as for a nested call.
+  /// Admits the call with a permit that was already acquired. Nested calls, such as those that a
+  /// lock request makes, use this.
   public final void admit(P acquired) {
     permit = acquired;
   }
@@ -58,7 +59,9 @@ public abstract sealed class CallLifecycle<P extends Permit> implements Call
     return Objects.requireNonNull(permit, "the call was not admitted");
   }
 
-  /// @return false if the call has ended, either before or with the error of a precondition
+  /// Checks the [Preconditions], and ends the call if one fails.
+  ///
+  /// @return false if the call has ended, for this or an earlier reason
   final boolean passesPreconditions() {
     try {
       if (!hasEnded()) {
@@ -72,12 +75,12 @@ public abstract sealed class CallLifecycle<P extends Permit> implements Call
 
   public abstract Operation<?> operation();
 
-  /// Service and method, such as `etcdserverpb.KV/Put`.
+  /// The full method name, such as `etcdserverpb.KV/Put`.
   public final String method() {
     return operation().name();
   }
 
-  /// Whether it is a call of `etcdjpb.Inspect`.
+  /// Whether the call belongs to the service `etcdjpb.Inspect`.
   public final boolean isInspection() {
     return operation().isInspection();
   }
@@ -86,7 +89,8 @@ public abstract sealed class CallLifecycle<P extends Permit> implements Call
     user = name;
   }
 
-  /// Empty until the caller is authenticated. Another thread may see an older value.
+  /// The user's name; empty until the caller is authenticated. Another thread may see an older
+  /// value.
   public final String authenticatedUser() {
     return user;
   }
@@ -107,7 +111,7 @@ public abstract sealed class CallLifecycle<P extends Permit> implements Call
         : InetAddresses.toUriString(peer.getAddress()) + ":" + peer.getPort();
   }
 
-  /// The last byte was sent, or the client is gone. A second call does nothing.
+  /// Releases the call's resources after its last byte was sent or its client has left. Idempotent.
   public final void close() {
     var _ = finish();
     release();
@@ -120,7 +124,7 @@ public abstract sealed class CallLifecycle<P extends Permit> implements Call
     }
   }
 
-  /// Ends what the call waits for and runs [#runCloseActions]. May be called again.
+  /// Cancels what the call waits for and calls [#runCloseActions]. Idempotent.
   abstract void release();
 
   final void runCloseActions() {
@@ -131,9 +135,10 @@ public abstract sealed class CallLifecycle<P extends Permit> implements Call
     }
   }
 
-  /// Any thread.
+  /// Marks the call as ended. Thread-safe.
   ///
-  /// @return true the first time: the caller then sends the end of the call
+  /// @return true only the first time. The thread that gets true must send the response or the
+  ///     status
   final boolean finish() {
     return !finished.get() && finished.compareAndSet(false, true);
   }

@@ -2,15 +2,17 @@ package dev.etcdj.core.pipeline;
 
 import org.jspecify.annotations.Nullable;
 
-/// Where a request comes from. What a call that is made on behalf of another one has from that.
+/// The client, connection and event loop of a request. A call that is made on behalf of another
+/// call inherits its origin.
 public interface CallOrigin {
-  /// Who called.
+  /// The client's credentials and address.
   Caller caller();
 
-  /// Whether the caller wants to be turned away while there is no leader (WATCH-100).
+  /// Whether the client has sent `hasleader: true`, so that the call must fail while there is no
+  /// leader (WATCH-100).
   boolean requiresLeader();
 
-  /// What the caller says about the version of its library, null when it says nothing.
+  /// The `client-api-version` metadata, or null if the client has sent none.
   byte @Nullable [] clientApiVersion();
 
   /// Whether the client says that it only inspects the member, as `etcdctl-j doctor` does.
@@ -21,15 +23,16 @@ public interface CallOrigin {
   /// An opaque key that is equal for all calls of one connection.
   Object connection();
 
-  /// Closes the connection of a caller that does not read its answer, which frees the answer's
-  /// memory. Nothing happens where there is no connection. Any thread.
+  /// Closes the connection of a client that does not read its response, which frees the response's
+  /// memory. Does nothing if there is no connection. Thread-safe.
   default void disconnect() {}
 
-  /// A number that changes whenever the client takes bytes of this call. On the call's loop.
+  /// A number that changes whenever the client accepts bytes of this call. Must be called on the
+  /// call's event loop.
   default long sendProgress() {
     return 0;
   }
 
-  /// Where the call lives. Any thread.
+  /// The call's event loop. Thread-safe.
   CallExecutor loop();
 }

@@ -3,15 +3,15 @@ package dev.etcdj.core.pipeline;
 import java.net.SocketAddress;
 import org.jspecify.annotations.Nullable;
 
-/// Who called, as the caller himself says. Whether it is true is for the [Authenticator] to find
-/// out.
+/// The credentials and the address of a client. The [Authenticator] verifies the credentials.
 ///
-/// @param token as sent along, null when none was
-/// @param certificateName common name in the client's certificate, maybe empty; null unless the
-///     port demands certificates and has verified this one, and for calls by JSON (AUTH-42)
-/// @param peer the address at the other end, null when there is none
+/// @param token the auth token as it was sent; null if there is none
+/// @param certificateName the common name in the client's certificate, which may be empty. It is
+///     null unless the port requires certificates and has verified this one, and always null for
+///     calls through the JSON gateway (AUTH-42)
+/// @param peer the client's address; null if there is none
 public record Caller(
     @Nullable String token, @Nullable String certificateName, @Nullable SocketAddress peer) {
-  /// Somebody who says nothing.
+  /// A caller without credentials or an address.
   public static final Caller ANONYMOUS = new Caller(null, null, null);
 }

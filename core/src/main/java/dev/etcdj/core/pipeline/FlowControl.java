@@ -5,22 +5,22 @@ package dev.etcdj.core.pipeline;
 public interface FlowControl {
   /// Reserves memory for a message that is about to be built.
   ///
-  /// @return false if there is none. The handler must drop what it has read for the message, and
-  ///     gets [StreamHandler#onReady] when it may try again
+  /// @return false if no memory is available. The handler must drop what it has read for the
+  ///     message, and gets [StreamHandler#onReady] when it may try again
   boolean reserve(long bytes);
 
-  /// Returns what was reserved and not sent.
+  /// Releases the memory that was reserved and not used for a message.
   void releaseUnused();
 
   /// Whether several messages may share one write.
   boolean mayBatch();
 
-  /// A message is about to be written to the transport.
+  /// Called before a message is written to the transport.
   void beforeWrite(int bytes);
 
-  /// The transport has the messages of [#beforeWrite].
+  /// Called after the messages that [#beforeWrite] announced were written to the transport.
   void afterWrite();
 
-  /// The transport's send queue has drained.
+  /// Called when the transport's send queue has drained.
   void onDrained();
 }

@@ -3,14 +3,14 @@ package dev.etcdj.core.pipeline;
 import dev.etcdj.core.consensus.propose.Timers;
 import dev.etcdj.core.consensus.raftnode.RaftHandle;
 
-/// Ends the streams that want a leader when three checks in a row, one per election timeout, have
-/// found none (WATCH-101).
+/// Checks once per election timeout whether there is a leader. After three checks in a row without
+/// one, it ends the streams that require a leader (WATCH-101).
 public final class LeaderMonitor {
   private static final int CHECKS = 3;
 
   private final RaftHandle raft;
   private final OpenStreams streams;
-  // Timer thread only.
+  // Consecutive checks that found no leader. Only the timer thread accesses it.
   private int missed;
 
   public LeaderMonitor(

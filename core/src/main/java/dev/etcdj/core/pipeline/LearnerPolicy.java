@@ -1,11 +1,12 @@
 package dev.etcdj.core.pipeline;
 
-/// What a learner serves (CLUS-80). A replica serves everything.
+/// Whether a learner serves an RPC (CLUS-80). It does not apply to a replica, which is a learner
+/// that serves all RPCs.
 public enum LearnerPolicy {
-  /// It serves the call like everybody else.
+  /// A learner serves the call as a voter does.
   SERVED,
-  /// It serves the call unless the answer has to be linearizable.
+  /// A learner serves the call unless it is a linearizable read.
   SERIALIZABLE_ONLY,
-  /// It does not.
+  /// A learner refuses the call.
   REFUSED
 }

@@ -5,21 +5,21 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 
-/// The streams that are being served, for when the server has to end them. As many entries as there
-/// are streams. Thread-safe.
+/// Tracks the open streams, so that the member can end them when it loses the leader or shuts down.
+/// It holds one entry per stream. Thread-safe.
 public final class OpenStreams {
-  /// @param wantsLeader whether it is to end while there is no leader (WATCH-100)
-  /// @param endless whether it lasts until its caller ends it
-  private record Kind(boolean wantsLeader, boolean endless) {}
+  /// @param requiresLeader whether the stream must end while there is no leader (WATCH-100)
+  /// @param endless whether the stream lasts until its client ends it
+  private record Kind(boolean requiresLeader, boolean endless) {}
 
   private final Map<Call, Kind> streams = new ConcurrentHashMap<>();
 
-  // Written by who ends the member, read by the loops on which streams begin.
+  // Written by the thread that shuts the member down, and read by event loops that open streams.
   private volatile boolean draining;
 
-  void add(Call stream, boolean wantsLeader, boolean endless) {
-    streams.put(stream, new Kind(wantsLeader, endless));
-    // drain() may have looked before.
+  void add(Call stream, boolean requiresLeader, boolean endless) {
+    streams.put(stream, new Kind(requiresLeader, endless));
+    // A concurrent drain() may have missed this stream.
     if (draining && endless && streams.remove(stream) != null) {
       stream.failed(CallErrors.stopped());
     }
@@ -29,22 +29,22 @@ public final class OpenStreams {
     streams.remove(stream);
   }
 
-  /// There has been no leader for too long.
+  /// Ends the streams that require a leader, because there has been none for too long.
   void leaderLost() {
-    end(Kind::wantsLeader, stream -> stream.move(CallErrors.noLeader()));
+    end(Kind::requiresLeader, stream -> stream.move(CallErrors.noLeader()));
   }
 
-  /// The member is about to end: streams that would go on for ever end now, and so does each that
-  /// still comes. Those that answer one request may finish.
+  /// Prepares for shutdown: ends all endless streams, including those that open later. Streams that
+  /// respond to a single request may finish.
   void drain() {
     draining = true;
     end(Kind::endless, stream -> stream.failed(CallErrors.stopped()));
   }
 
-  private void end(Predicate<Kind> which, Consumer<Call> end) {
+  private void end(Predicate<Kind> filter, Consumer<Call> end) {
     streams.forEach(
         (stream, kind) -> {
-          if (which.test(kind) && streams.remove(stream) != null) {
+          if (filter.test(kind) && streams.remove(stream) != null) {
             end.accept(stream);
           }
         });

@@ -3,51 +3,54 @@ package dev.etcdj.core.pipeline;
 import com.google.protobuf.MessageLite;
 import dev.etcdj.core.statemachine.auth.Permission;
 
-/// How one RPC is served: an entry of [Operations]. Stateless: one object serves all calls.
+/// The implementation of one RPC, registered in [Operations]. It keeps no state of a call, so one
+/// instance serves all calls.
 public abstract sealed class Operation<Q extends MessageLite>
     permits UnaryOperation, StreamOperation {
   private final String name;
-  private final Q example;
-  private final LearnerPolicy learners;
+  private final Q requestPrototype;
+  private final LearnerPolicy learnerPolicy;
 
-  /// @param name service and method, `etcdserverpb.KV/Put`
-  /// @param example of the request's type, for its parser
-  Operation(String name, Q example, LearnerPolicy learners) {
+  /// @param name the full method name, such as `etcdserverpb.KV/Put`
+  /// @param requestPrototype an instance of the request type, which provides its parser
+  Operation(String name, Q requestPrototype, LearnerPolicy learnerPolicy) {
     this.name = name;
-    this.example = example;
-    this.learners = learners;
+    this.requestPrototype = requestPrototype;
+    this.learnerPolicy = learnerPolicy;
   }
 
-  /// Service and method, `etcdserverpb.KV/Put`.
+  /// The full method name, such as `etcdserverpb.KV/Put`.
   public final String name() {
     return name;
   }
 
-  /// A request without content.
+  /// The default instance of the request type.
   public final Q example() {
-    return example;
+    return requestPrototype;
   }
 
-  /// Whether a learner serves it.
+  /// Whether a learner serves this RPC.
   public final LearnerPolicy learners() {
-    return learners;
+    return learnerPolicy;
   }
 
-  /// What the caller must be allowed to do, once authentication is on.
+  /// The permission that the caller needs while authentication is enabled.
   public abstract Permission permission(Q request);
 
-  /// What of it is asked here, before the request is served or proposed. For what changes keys or
-  /// users apply asks, after the alarms (KV-23).
+  /// The part of [#permission] that is checked before the request is served or proposed. For a
+  /// change of keys or users, the apply loop checks the permission, because alarms take precedence
+  /// over permission errors (KV-23).
   public Permission permissionToBegin(Q request) {
     return permission(request);
   }
 
-  /// Whether it only reports on the member.
+  /// Whether this RPC only reports the member's state.
   protected boolean isInspection() {
     return false;
   }
 
-  /// Whether it matters who calls; when not, not even a wrong token does (AUTH-51).
+  /// Whether the caller is authenticated for this RPC. If not, even an invalid token is ignored
+  /// (AUTH-51).
   public boolean identifiesCaller() {
     return true;
   }

@@ -17,7 +17,8 @@ public final class Operations {
     }
   }
 
-  /// The operation of an RPC such as `etcdserverpb.KV/Put`, or null.
+  /// Returns the operation for a method name such as `etcdserverpb.KV/Put`, or null if there is
+  /// none.
   public @Nullable Operation<?> named(String name) {
     return byName.get(name);
   }

@@ -14,7 +14,7 @@ public interface OverloadPolicy {
   /// @throws EtcdException if the call is refused
   StreamPermit acquire(StreamLifecycle<?> call);
 
-  /// Sees each error before it is sent, so that refusals can be counted.
+  /// Called with each error before it is sent, so that the policy can count refusals.
   ///
   /// @return the error to send
   EtcdException onError(EtcdException error);

@@ -7,6 +7,6 @@ public interface Permit {
   ///     another member
   void checkServing();
 
-  /// Returns the call's memory. It may be called more than once.
+  /// Releases the call's memory. Idempotent.
   void release();
 }

@@ -10,19 +10,19 @@ import dev.etcdj.core.statemachine.space.StoreSpace;
 import dev.etcdj.proto.status.RpcError;
 import java.util.function.BooleanSupplier;
 
-/// Takes a call through its [Stage]s, on every transport. The methods stand in the order in which
+/// Takes a call through its [Stage]s, on every transport. The methods appear in the order in which
 /// they run, and each one calls the next, directly or when its wait has ended.
 ///
 /// The order decides which error a client sees if several apply, so it is etcd's (ADR 6):
 ///
 /// ```
 /// all calls   preconditions (KV-20), storage quota, validation (KV-21)
-/// a write     authenticate, authorize, admit, propose (KV-22); apply checks the keys' permissions
+/// a write     authenticate, authorize, admit, propose (KV-22); apply checks key permissions
 /// a read      read index, authenticate, authorize, read (KV-50, AUTH-78)
 /// ```
 ///
 /// Everything runs on the call's event loop. A stage refuses a call by throwing an
-/// [EtcdException], which [UnaryLifecycle] sends to the client.
+/// `EtcdException`, which [UnaryLifecycle] sends to the client.
 public final class Pipeline {
   private final Preconditions preconditions;
   private final Access access;
@@ -32,10 +32,10 @@ public final class Pipeline {
   private final OverloadPolicy policy;
   private final RequestObserver observer;
 
-  /// The parts that a write passes.
+  /// The dependencies of the write path.
   public record Writes(StoreSpace space, Proposer proposer) {}
 
-  /// The parts that a read passes.
+  /// The dependencies of the read path.
   ///
   /// @param installingSnapshot whether a snapshot from the leader is replacing the store
   public record Reads(
@@ -89,7 +89,7 @@ public final class Pipeline {
       return;
     }
     if (call.route() == Route.COMPOSED) {
-      // Its nested calls pass the other stages.
+      // The nested calls of this operation go through the other stages themselves.
       execute(call);
     } else if (call.route() == Route.READ_LINEARIZABLE || awaitsStore) {
       awaitReadIndex(call);
@@ -98,7 +98,8 @@ public final class Pipeline {
     }
   }
 
-  /// [#resume] continues the call when the read index is applied.
+  /// Starts the wait for the read index. When this member has applied that index,
+  /// [UnaryLifecycle#ready] returns to the event loop and [#resume] continues the call.
   private void awaitReadIndex(UnaryLifecycle<?> call) {
     call.enter(Stage.READ_INDEX);
     if (call.route() == Route.READ_LINEARIZABLE) {
@@ -108,6 +109,8 @@ public final class Pipeline {
     reads.readIndex().await(call);
   }
 
+  /// Identifies the caller. If the entry that created its token is not applied yet, the call waits
+  /// and [#resume] continues it.
   private <Q extends MessageLite> void authenticate(UnaryLifecycle<Q> call) {
     call.enter(Stage.AUTHENTICATE);
     if (call.route() == Route.PROPOSE && writes.proposer().isStopped()) {
@@ -120,7 +123,7 @@ public final class Pipeline {
     }
   }
 
-  /// @param auth the users and roles from before `principal` was authenticated
+  /// @param auth the users and roles as they were before `principal` was authenticated
   private <Q extends MessageLite> void authorize(
       UnaryLifecycle<Q> call, AuthInfo principal, AuthState auth) {
     call.enter(Stage.AUTHORIZE);
@@ -140,7 +143,8 @@ public final class Pipeline {
     }
   }
 
-  /// The operation responds through [UnaryLifecycle#reply], which is the last stage.
+  /// Proposes or reads. The operation responds now or later through [UnaryLifecycle#reply], which
+  /// is the last stage.
   private <Q extends MessageLite> void execute(UnaryLifecycle<Q> call) {
     call.enter(Stage.EXECUTE);
     if (call.route() == Route.PROPOSE) {
@@ -176,8 +180,8 @@ public final class Pipeline {
     return handler;
   }
 
-  /// Ends all present and future streams that would never end by themselves, so that their clients
-  /// move to another member before this one stops. Any thread.
+  /// Ends all current and future streams that would never end by themselves, so that their clients
+  /// move to another member before this one stops. Thread-safe.
   public void drain() {
     streams.drain();
   }

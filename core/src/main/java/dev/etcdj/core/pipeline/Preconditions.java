@@ -9,7 +9,7 @@ import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
 
-/// What every call must pass before its request is looked at (KV-20). Any thread.
+/// The checks that every call must pass before its request is validated (KV-20). Thread-safe.
 public final class Preconditions {
   private final Membership membership;
   private final RaftHandle raft;

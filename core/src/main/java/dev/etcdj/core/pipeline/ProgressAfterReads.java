@@ -16,8 +16,8 @@ import org.jspecify.annotations.Nullable;
 ///
 /// A stream that requests progress is subscribed for a while. After each linearizable read on its
 /// connection, its watchers with `progress_notify` are [notified][WatchStream#notifyProgress].
-/// Reads that end together share one notification. Other watchers get none: their clients take
-/// every notification for the response to a request.
+/// Reads that end together share one notification. Other watchers get none: their clients treat
+/// every notification as the response to a progress request.
 ///
 /// Thread-safe.
 public final class ProgressAfterReads {
@@ -25,11 +25,12 @@ public final class ProgressAfterReads {
   /// round trip, because an API server sends its first request at once.
   static final long SUBSCRIPTION_NANOS = 10_000_000_000L;
 
-  /// Bounds the notifications that one read causes. The newest subscriptions stay.
+  /// Bounds the notifications that one read causes. The newest subscriptions are kept.
   static final int MAX_STREAMS_PER_CONNECTION = 8;
 
   /// A client with several endpoints also reads on other members, which may be ahead of this one.
-  /// So in a cluster, a request is followed by checks at this interval until the next one is due.
+  /// So in a cluster, the stream checks for a newer revision at this interval after each progress
+  /// request, until the client's next request is due.
   static final long FOLLOW_UP_NANOS = 20_000_000;
 
   private static final int FOLLOW_UPS = 4;
@@ -42,7 +43,7 @@ public final class ProgressAfterReads {
   /// The subscribed streams by connection. The lists are immutable.
   private final Map<Object, List<StreamProgress>> subscribed = new ConcurrentHashMap<>();
 
-  /// @param enabled the feature gate
+  /// @param enabled whether the feature gate is on
   /// @param hasPeers whether the cluster has other members
   public ProgressAfterReads(boolean enabled, BooleanSupplier hasPeers, LongSupplier nanoClock) {
     this.nanoClock = nanoClock;
@@ -89,7 +90,8 @@ public final class ProgressAfterReads {
       this.stream = stream;
     }
 
-    /// Serves the client's request. If a watcher is behind, the response follows its catch-up.
+    /// Serves the client's progress request. If a watcher is unsynced, the response is sent after
+    /// it has caught up.
     public void request() {
       stream.requestProgress();
       if (!enabled || closed) {

@@ -7,17 +7,21 @@ import dev.etcdj.core.statemachine.state.ApplyResult;
 import dev.etcdj.core.statemachine.state.Command;
 import org.jspecify.annotations.Nullable;
 
-/// An RPC that goes through the log, `R` being what comes of it.
+/// An RPC whose request is proposed to Raft. `R` is the result of applying its entry.
 public abstract class ProposedOperation<Q extends MessageLite, R extends ApplyResult>
     extends UnaryOperation<Q> {
   private final int field;
   private final Class<R> resultType;
 
-  /// @param field of the request in `InternalRaftRequest`
-  /// @param resultType what apply answers
+  /// @param field the number of the request's field in `InternalRaftRequest`
+  /// @param resultType the type of the result that the apply loop returns
   protected ProposedOperation(
-      String name, Q example, LearnerPolicy learners, int field, Class<R> resultType) {
-    super(name, example, learners);
+      String name,
+      Q requestPrototype,
+      LearnerPolicy learnerPolicy,
+      int field,
+      Class<R> resultType) {
+    super(name, requestPrototype, learnerPolicy);
     this.field = field;
     this.resultType = resultType;
   }
@@ -27,27 +31,30 @@ public abstract class ProposedOperation<Q extends MessageLite, R extends ApplyRe
     return Route.PROPOSE;
   }
 
-  /// What the request says to the state machine, or null to have it decoded at apply.
+  /// Returns the request as a command for the state machine, which saves this member from decoding
+  /// the entry. If it returns null, the apply loop decodes the entry.
   protected @Nullable Command command(Q request) {
     return null;
   }
 
-  /// What is proposed: the request as the caller sent it, unless something is added.
+  /// Returns the bytes to propose. By default they are the request as the client sent it.
   protected byte[] body(UnaryCall<Q> call) {
     return call.requestBytes();
   }
 
-  /// Answers the call, now or later.
+  /// Responds to the call, now or later. Runs on the call's event loop after the entry was applied.
   protected abstract void answer(UnaryCall<Q> call, R result);
 
   @Override
-  protected void propose(Proposer proposer, UnaryCall<Q> call, AuthInfo who) {
-    propose(proposer, call, who, body(call));
+  protected void propose(Proposer proposer, UnaryCall<Q> call, AuthInfo principal) {
+    propose(proposer, call, principal, body(call));
   }
 
-  /// Proposes `body` on the call's loop.
-  protected final void propose(Proposer proposer, UnaryCall<Q> call, AuthInfo who, byte[] body) {
-    call.waitsFor(proposer.propose(command(call.request()), field, body, who, call));
+  /// Proposes `body` with the call as the callback, so the result arrives in [UnaryLifecycle#done].
+  /// Must be called on the call's event loop.
+  protected final void propose(
+      Proposer proposer, UnaryCall<Q> call, AuthInfo principal, byte[] body) {
+    call.waitsFor(proposer.propose(command(call.request()), field, body, principal, call));
   }
 
   @Override

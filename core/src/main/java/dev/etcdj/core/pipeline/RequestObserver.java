@@ -1,9 +1,10 @@
 package dev.etcdj.core.pipeline;
 
-/// Receives every request that has ended, on every transport. The slow log, the top lists and the
-/// audit log are built on it. All event loops call it, so it must be cheap and must not block.
+/// Receives every request that has ended, on every transport. The slow log, the rankings of the
+/// heaviest requests and the audit log are built on it. All event loops call it, so it must be
+/// cheap and must not block.
 public interface RequestObserver {
-  /// Observes nothing.
+  /// An observer that does nothing.
   RequestObserver NONE =
       new RequestObserver() {
         @Override
@@ -18,12 +19,13 @@ public interface RequestObserver {
         public void eventsSent(CallLifecycle<?> stream, long bytes) {}
       };
 
-  /// The member's monotonic clock. Any thread.
+  /// Reads the member's monotonic clock. Thread-safe.
   long nanos();
 
-  /// Called once for each request. The observer must not keep `request`, which holds values.
+  /// Called once for each request. The observer must not keep `request`, because it references the
+  /// request's values.
   void ended(RequestRecord request);
 
-  /// A watch stream has sent `bytes` more.
+  /// Called when a watch stream has sent another `bytes` of events.
   void eventsSent(CallLifecycle<?> stream, long bytes);
 }

@@ -11,11 +11,12 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/// What a [RequestObserver] learns about one request: a unary call, a `RangeStream`, a keep-alive
-/// or the creation of a watcher.
+/// The data that a [RequestObserver] gets about one request: a unary call, a `RangeStream`, a
+/// keepalive or the creation of a watcher.
 ///
-/// The call's loop owns it. The thread that the call waits for may record when the wait ended,
-/// before it hands the call back. If the client leaves meanwhile, the observer may miss that time.
+/// The call's event loop owns it. The thread that ends a wait of the call may record the time
+/// before it returns the call to the event loop. If the client leaves meanwhile, the observer may
+/// miss that time.
 public final class RequestRecord {
   /// The error of a request whose client left before the response.
   public static final EtcdException CLIENT_GONE =
@@ -33,7 +34,7 @@ public final class RequestRecord {
   private boolean proposed;
   private boolean reported;
 
-  // Readings of the observer's clock; 0 for what has not happened.
+  // Timestamps from the observer's clock; 0 until the event has happened.
   private long receivedNanos;
   private long readIndexNanos;
   private long admittedNanos;
@@ -48,21 +49,21 @@ public final class RequestRecord {
 
   // ---- for the call -----------------------------------------------------------------------------
 
-  void received(MessageLite message, int bytes, Route way) {
+  void received(MessageLite message, int bytes, Route requestRoute) {
     request = message;
     requestBytes = bytes;
-    route = way;
+    route = requestRoute;
     receivedNanos = observer.nanos();
   }
 
-  /// The member has applied everything that the read must see.
+  /// Records that the member has applied everything that the read must see.
   void readIndexReached() {
     if (route == Route.READ_LINEARIZABLE && readIndexNanos == 0) {
       readIndexNanos = observer.nanos();
     }
   }
 
-  /// A read has waited for its turn or for memory, and goes on.
+  /// Records that a read has finished waiting for a worker thread or for memory.
   public void admitted() {
     if (route != Route.PROPOSE) {
       admittedNanos = observer.nanos();
@@ -76,22 +77,23 @@ public final class RequestRecord {
     }
   }
 
-  /// The request's entry was applied. The apply loop calls it before it hands over the result.
+  /// Records that the request's entry was applied. The apply loop calls this before it passes the
+  /// result to the call.
   public void entryApplied(ApplyResult outcome, EntryTimes times, long nanos) {
     result = outcome;
     entry = times;
     executedNanos = nanos;
   }
 
-  /// Records what the proposal came to. A write over the quota is refused although it was executed
-  /// (KV-122), and the record keeps the execution.
+  /// Records the proposal's result, unless [#entryApplied] has recorded one. A write over the quota
+  /// gets an error although it was executed (KV-122), and the record must show the execution.
   void decided(ApplyResult outcome) {
     if (result == null) {
       result = outcome;
     }
   }
 
-  /// The response is built, and a thread other than the loop begins to write it.
+  /// Records that the response is built and that a worker thread begins to write it.
   void executed() {
     executedNanos = observer.nanos();
   }
@@ -102,13 +104,13 @@ public final class RequestRecord {
     responseCount += response.keyCount();
   }
 
-  /// Tells the observer, unless that was done. A lock or an election is not reported, because the
-  /// calls that it makes are.
+  /// Notifies the observer, at most once. A lock or election request is not reported, because its
+  /// nested calls are.
   ///
-  /// @param why null if the request succeeded
-  void end(@Nullable EtcdException why) {
+  /// @param cause null if the request succeeded
+  void end(@Nullable EtcdException cause) {
     if (!reported && route != Route.COMPOSED) {
-      error = why;
+      error = cause;
       endedNanos = observer.nanos();
       reported = true;
       observer.ended(this);
@@ -117,7 +119,7 @@ public final class RequestRecord {
     result = null;
   }
 
-  /// The transport is done with the call, and no outcome is awaited.
+  /// Ends the record when the transport is done with the call and no result is pending.
   void closed() {
     if (result instanceof ApplyResult.Refused refused) {
       end(refused.error());
@@ -133,32 +135,32 @@ public final class RequestRecord {
     return call;
   }
 
-  /// Null if the call ended before its request was served.
+  /// The request; null if the call ended before its request was served.
   public @Nullable MessageLite request() {
     return request;
   }
 
-  /// Whether the request is of a kind that goes through the log.
+  /// Whether the request is of a kind that is proposed to Raft.
   public boolean isWrite() {
     return route == Route.PROPOSE;
   }
 
-  /// Whether the request was handed to raft.
+  /// Whether the request was actually proposed.
   public boolean wasProposed() {
     return proposed;
   }
 
-  /// What its proposal came to; null if that is not known.
+  /// The result of the request's proposal; null if it is not known.
   public @Nullable ApplyResult result() {
     return result;
   }
 
-  /// Null if it succeeded.
+  /// The request's error; null if it succeeded.
   public @Nullable EtcdException error() {
     return error;
   }
 
-  /// Whether its error guarantees that it changed nothing and may be sent again.
+  /// Whether the error guarantees that the request changed nothing and may be sent again.
   public boolean wasRefusedForNow() {
     return error != null && CallErrors.meansNothingHappened(error);
   }
@@ -185,7 +187,7 @@ public final class RequestRecord {
     return receivedNanos == 0 ? 0 : endedNanos - receivedNanos;
   }
 
-  /// The nanoseconds of each stage that the request reached, in their order. They add up to
+  /// Returns the nanoseconds spent in each stage that the request reached, in order. They add up to
   /// [#durationNanos]. docs/operating/load.md explains the names.
   public Map<String, Long> stages() {
     Map<String, Long> ends = new LinkedHashMap<>();
@@ -211,13 +213,14 @@ public final class RequestRecord {
     return durations(ends);
   }
 
-  /// The first stage without an end lasted until the request ended.
+  /// Converts end times to durations. The first stage without an end time lasted until the request
+  /// ended.
   private Map<String, Long> durations(Map<String, Long> ends) {
     Map<String, Long> stages = new LinkedHashMap<>();
     long counted = 0;
     for (Map.Entry<String, Long> end : ends.entrySet()) {
       long at = end.getValue() == 0 ? endedNanos : end.getValue();
-      // A turn of the raft loop may have begun before a request that it took along.
+      // An iteration of the Raft loop may have begun before a request that it handled arrived.
       long elapsed = Math.max(counted, Math.min(at - receivedNanos, durationNanos()));
       stages.put(end.getKey(), elapsed - counted);
       counted = elapsed;

@@ -7,7 +7,8 @@ public enum Stage {
   RECEIVE,
   /// The request is checked against the storage quota and the rules of its RPC.
   VALIDATE,
-  /// A linearizable read waits until this member has applied everything that was committed before.
+  /// A linearizable read waits until this member has applied everything that was committed before
+  /// the read arrived.
   READ_INDEX,
   /// The caller's token is looked up. The call waits here if the entry that created the token is
   /// not applied yet.

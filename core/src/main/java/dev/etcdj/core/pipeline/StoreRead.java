@@ -16,11 +16,11 @@ import dev.etcdj.proto.wire.WireMessage;
 import java.util.function.Consumer;
 
 /// A request that only reads keys. It can build its response in three ways, and the call's
-/// [UnaryPermit] chooses one by the size of the read. Any thread may call the methods, and may call
-/// them again. They block if the store's pages are not in memory.
+/// [UnaryPermit] chooses one by the size of the read. The methods may be called on any thread, and
+/// more than once. They block if the store's pages are not in memory.
 ///
-/// Each method throws [ReadTooLargeException] if it needs more than `maxBytes` of heap. It throws
-/// etcd's error if users or roles have changed since `principal` was authorized (KV-50).
+/// Each method throws `ReadTooLargeException` if it needs more than `maxBytes` of heap. It throws
+/// `AUTH_OLD_REVISION` if users or roles have changed since `principal` was authorized (KV-50).
 public sealed interface StoreRead {
   /// Copies the key-values to the heap.
   WireMessage copy(AuthInfo principal, long maxBytes);

@@ -3,43 +3,46 @@ package dev.etcdj.core.pipeline;
 import dev.etcdj.proto.wire.WireMessage;
 import org.jspecify.annotations.Nullable;
 
-/// A call that sends many messages. What it receives goes to its [StreamHandler].
+/// A call that sends a stream of messages, as its [StreamHandler] sees it. [StreamLifecycle]
+/// implements it.
 public interface StreamCall extends Call {
   StreamPermit permit();
 
-  /// Lets `count` more requests come in; none comes unasked.
+  /// Asks the transport for `count` more requests. As in gRPC, no request is delivered without
+  /// this.
   void request(int count);
 
-  /// Says that the caller will have an answer, before there is one: some clients wait for that
-  /// before they send.
+  /// Sends the response headers, unless they were sent already. Some clients wait for the headers
+  /// before they send a request.
   void open();
 
-  /// Whether there is room for a message. When there is again, the handler is told.
+  /// Whether the transport's send queue can take a message. If not, [StreamHandler#onReady] is
+  /// called when it can again.
   boolean isReady();
 
   /// How often the server has paused reading the connection while more requests were waiting.
   long readPauses();
 
-  /// Bounds what waits here for a caller that does not read, beside one message.
+  /// Limits the send queue for a client that does not read. One message may exceed the limit.
   void limitQueuedBytes(int bytes);
 
-  /// Sends a message.
   void send(WireMessage message);
 
-  /// Sends the next message of `source`, and along with it those after it that fit.
+  /// Sends the next message of `source`, and in the same write the following messages that fit.
   ///
-  /// @return whether there may be more
+  /// @return whether `source` may have more messages
   boolean sendNext(MessageSource source);
 
   /// Ends the call without an error.
   void complete();
 
-  /// Where messages come from, one by one.
+  /// Supplies the messages of a stream one at a time.
   interface MessageSource {
-    /// The next one, or null when there is none now.
+    /// Returns the next message, or null if none is available now.
     @Nullable WireMessage poll();
 
-    /// Whether more may go along with the message before: false when each is long by itself.
+    /// Whether more messages may share a write with the previous one. It is false if each message
+    /// is large by itself.
     boolean mayFollow();
   }
 }

@@ -2,23 +2,23 @@ package dev.etcdj.core.pipeline;
 
 import com.google.protobuf.MessageLite;
 
-/// What serves one stream. Everything runs on the loop of its call and must not block. What is
-/// thrown here ends the call and nothing else.
+/// Serves one stream. All methods run on the call's event loop and must not block. An exception
+/// from a method ends only this call.
 public interface StreamHandler<Q extends MessageLite> {
-  /// A request came in.
+  /// Called for each request, after the handler has asked for it with [StreamCall#request].
   void onRequest(Q request);
 
-  /// The caller sends no more requests.
+  /// Called when the client has sent its last request.
   void onHalfClose();
 
-  /// There is room for a message again. Called while the transport sends: whoever sends more waits
-  /// for a turn of the loop.
+  /// Called when the stream can take a message again. The transport calls this in the middle of a
+  /// flush, so a handler must queue a task to send more.
   default void onReady() {}
 
-  /// The member is about to end the stream, which its client will resume on another member.
+  /// Called before the member ends a stream that its client will resume on another member.
   default void beforeMove() {}
 
-  /// The call has ended: by reply, by error, or because the caller is gone. Called once, and
-  /// nothing after it.
+  /// Called once when the call has completed or failed, or its client has left. No other method is
+  /// called afterwards.
   default void onEnd() {}
 }

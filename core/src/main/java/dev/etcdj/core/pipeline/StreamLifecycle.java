@@ -6,9 +6,9 @@ import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.proto.wire.WireMessage;
 import org.jspecify.annotations.Nullable;
 
-/// A streaming call from its admission to its last byte, on every transport. It stands between the
-/// adapter and the [StreamHandler]: the handler hears nothing after the end, and what it throws
-/// ends this call only.
+/// The state of a streaming call from its admission to its last byte, on every transport. It
+/// connects the adapter to the [StreamHandler]. The handler gets no callback after the call has
+/// ended, and an exception from the handler ends only this call.
 @OwnedBy("event-loop")
 public final class StreamLifecycle<Q extends MessageLite> extends CallLifecycle<StreamPermit>
     implements StreamCall {
@@ -17,7 +17,7 @@ public final class StreamLifecycle<Q extends MessageLite> extends CallLifecycle<
     NEW,
     OPEN,
     ENDED,
-    /// The status waits behind messages that the client has not read.
+    /// The stream has ended, but its status is queued behind messages that the client has not read.
     ENDED_UNREAD
   }
 
@@ -29,7 +29,7 @@ public final class StreamLifecycle<Q extends MessageLite> extends CallLifecycle<
   private State state = State.NEW;
   private StreamHandler<Q> handler = new NoHandler<>();
 
-  /// Stands in before the stream is served and after it has ended.
+  /// The placeholder handler before the stream is opened and after it has ended.
   private record NoHandler<Q extends MessageLite>() implements StreamHandler<Q> {
     @Override
     public void onRequest(Q request) {}
@@ -81,7 +81,7 @@ public final class StreamLifecycle<Q extends MessageLite> extends CallLifecycle<
     }
   }
 
-  /// A request that the handler has asked for has arrived.
+  /// Passes a request to the handler, which has asked for it with [#request].
   public void onRequest(Q request) {
     try {
       if (!hasEnded()) {
@@ -93,7 +93,7 @@ public final class StreamLifecycle<Q extends MessageLite> extends CallLifecycle<
     }
   }
 
-  /// The client sends no more requests.
+  /// Called when the client has sent its last request.
   public void onHalfClose() {
     try {
       handler.onHalfClose();
@@ -102,7 +102,7 @@ public final class StreamLifecycle<Q extends MessageLite> extends CallLifecycle<
     }
   }
 
-  /// The transport has room for a message again.
+  /// Called when the transport's send queue can take a message again.
   public void onReady() {
     if (wasAdmitted()) {
       permit().flowControl().onDrained();
@@ -110,7 +110,7 @@ public final class StreamLifecycle<Q extends MessageLite> extends CallLifecycle<
     }
   }
 
-  /// A reservation that [FlowControl#reserve] has refused may be tried again.
+  /// Called when a reservation that [FlowControl#reserve] has refused may be tried again.
   public void onCapacity() {
     try {
       handler.onReady();
@@ -130,12 +130,12 @@ public final class StreamLifecycle<Q extends MessageLite> extends CallLifecycle<
   }
 
   @Override
-  public void move(EtcdException why) {
+  public void move(EtcdException error) {
     loop()
         .execute(
             () -> {
               handler.beforeMove();
-              fail(why);
+              fail(error);
             });
   }
 
@@ -145,7 +145,7 @@ public final class StreamLifecycle<Q extends MessageLite> extends CallLifecycle<
     return state == State.ENDED_UNREAD;
   }
 
-  /// The size of all messages so far. Any thread.
+  /// The total size of the messages sent so far. Thread-safe.
   public long sentBytes() {
     return records.sentBytes();
   }
@@ -188,7 +188,7 @@ public final class StreamLifecycle<Q extends MessageLite> extends CallLifecycle<
       permit().flowControl().beforeWrite(message.serializedSize());
       records.sent(message);
       transport.send(message);
-      written();
+      afterWrite();
     }
   }
 
@@ -202,12 +202,13 @@ public final class StreamLifecycle<Q extends MessageLite> extends CallLifecycle<
     open();
     messages.mayBatch = permit().flowControl().mayBatch();
     boolean more = transport.sendBatch(first, messages);
-    written();
+    afterWrite();
     return more;
   }
 
-  /// The write may have closed the call, after which nothing would give its memory back.
-  private void written() {
+  /// Notifies flow control, unless the write has closed the call. Memory that is counted after the
+  /// close would never be released.
+  private void afterWrite() {
     if (!hasEnded()) {
       permit().flowControl().afterWrite();
     }
@@ -219,8 +220,8 @@ public final class StreamLifecycle<Q extends MessageLite> extends CallLifecycle<
   }
 
   @Override
-  public void fail(EtcdException why) {
-    end(why);
+  public void fail(EtcdException error) {
+    end(error);
   }
 
   private void end(@Nullable EtcdException error) {
@@ -237,7 +238,7 @@ public final class StreamLifecycle<Q extends MessageLite> extends CallLifecycle<
     private @Nullable MessageSource source;
     private @Nullable WireMessage putBack;
 
-    /// Whether the pool had room for a batch when this one began.
+    /// Whether flow control allowed batching when the current write began.
     private boolean mayBatch;
 
     private final StreamLifecycle<?> call;

@@ -2,29 +2,29 @@ package dev.etcdj.core.pipeline;
 
 import com.google.protobuf.MessageLite;
 
-/// How an RPC that sends a stream of messages is served.
+/// The implementation of an RPC that sends a stream of messages.
 public abstract non-sealed class StreamOperation<Q extends MessageLite> extends Operation<Q> {
   private final boolean takesOneRequest;
 
-  /// @param takesOneRequest whether the caller sends one request, or a stream of them
+  /// @param takesOneRequest true for a server-streaming RPC, false for a bidirectional one
   protected StreamOperation(
-      String name, Q example, LearnerPolicy learners, boolean takesOneRequest) {
-    super(name, example, learners);
+      String name, Q requestPrototype, LearnerPolicy learnerPolicy, boolean takesOneRequest) {
+    super(name, requestPrototype, learnerPolicy);
     this.takesOneRequest = takesOneRequest;
   }
 
-  /// Whether the caller sends one request, or a stream of them.
+  /// Whether the client sends a single request rather than a stream of requests.
   public final boolean takesOneRequest() {
     return takesOneRequest;
   }
 
-  /// Whether the stream is of no use while this member applies no entries.
+  /// Whether the stream can make progress only while this member applies entries.
   public boolean needsEntries() {
     return true;
   }
 
-  /// Begins to serve a stream that was admitted.
+  /// Creates the handler for a stream that was admitted.
   ///
-  /// @param access for its requests
+  /// @param access authenticates and authorizes the stream's requests
   protected abstract StreamHandler<Q> open(StreamCall call, Access access);
 }

@@ -13,16 +13,17 @@ public interface StreamPermit extends Permit {
   /// @return false if there is not enough
   boolean tryAcquire(long bytes);
 
-  /// As [#tryAcquire], for heap that the handler can do without. It takes nothing from other calls.
+  /// Works like [#tryAcquire], for heap that the handler can do without. It never takes memory from
+  /// other calls.
   boolean tryAcquireSpare(long bytes);
 
-  /// Returns a part of what was acquired.
+  /// Releases a part of the acquired heap.
   void release(long bytes);
 
   /// The flow control of the stream's responses.
   FlowControl flowControl();
 
-  /// Names the key that the stream reads or watches. A policy may share capacity by keys.
+  /// Sets the key that the stream reads or watches. A policy may divide capacity by key.
   void setKey(ByteString key);
 
   /// Runs `task` on the call's event loop, after more urgent work. A stream has at most one such

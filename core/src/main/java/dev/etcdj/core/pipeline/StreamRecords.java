@@ -17,8 +17,9 @@ import java.util.ArrayDeque;
 import java.util.Queue;
 import org.jspecify.annotations.Nullable;
 
-/// Matches the requests of one stream with its responses, and reports each request when it ends.
-/// Streams answer in the order of the requests, and take no more while 16 answers wait.
+/// Matches the requests of one stream with its responses, and reports each request when it ends. A
+/// stream responds in request order. Its handler limits the requests that wait for a response,
+/// which bounds the queue here.
 @OwnedBy("event-loop")
 final class StreamRecords {
   /// A watch stream reports its events in steps of this size, so that most messages cost nothing.
@@ -28,10 +29,10 @@ final class StreamRecords {
 
   private final CallLifecycle<?> call;
   private final boolean takesOneRequest;
-  private final Queue<RequestRecord> open = new ArrayDeque<>(1);
+  private final Queue<RequestRecord> pending = new ArrayDeque<>(1);
   private long unreportedBytes;
 
-  /// Written by the loop, and read by the thread that builds a report.
+  /// Written by the event loop, and read by the thread that builds a report.
   private volatile long sentBytes;
 
   StreamRecords(CallLifecycle<?> call, boolean takesOneRequest) {
@@ -43,16 +44,17 @@ final class StreamRecords {
     boolean ignored =
         request instanceof WatchRequest watch
             ? !watch.hasCreateRequest()
-            : takesOneRequest && !open.isEmpty();
+            : takesOneRequest && !pending.isEmpty();
     if (!ignored) {
       RequestRecord record = new RequestRecord(call);
       MessageLite kept = request instanceof WatchRequest watch ? shortCopy(watch) : request;
       record.received(kept, request.getSerializedSize(), route(request));
-      open.add(record);
+      pending.add(record);
     }
   }
 
-  /// A create request waits here while its client does not read, and no share of memory counts it.
+  /// Copies a create request with truncated keys. The copy stays here while the client does not
+  /// read, and it is not counted against any memory limit.
   private static WatchCreateRequest shortCopy(WatchRequest request) {
     WatchCreateRequest create = request.getCreateRequest();
     return WatchCreateRequest.newBuilder()
@@ -76,15 +78,15 @@ final class StreamRecords {
         : Route.READ_SERIALIZABLE;
   }
 
-  /// The handler has begun to answer, so it waits for no read index.
+  /// Records the end of the wait for the read index, which is over once the headers are sent.
   void opened() {
-    RequestRecord first = open.peek();
+    RequestRecord first = pending.peek();
     if (first != null) {
       first.readIndexReached();
     }
   }
 
-  @SuppressWarnings("NonAtomicVolatileUpdate") // Only the loop writes.
+  @SuppressWarnings("NonAtomicVolatileUpdate") // Only the event loop writes.
   void sent(WireMessage message) {
     sentBytes += message.serializedSize();
     if (message instanceof WatchReply reply && !reply.created()) {
@@ -94,11 +96,11 @@ final class StreamRecords {
       }
       return;
     }
-    RequestRecord answered = takesOneRequest ? open.peek() : open.poll();
-    if (answered != null) {
-      answered.responded(message);
+    RequestRecord record = takesOneRequest ? pending.peek() : pending.poll();
+    if (record != null) {
+      record.responded(message);
       if (!takesOneRequest) {
-        answered.end(message instanceof WatchReply reply ? refusal(reply) : null);
+        record.end(message instanceof WatchReply reply ? refusal(reply) : null);
       }
     }
   }
@@ -115,9 +117,9 @@ final class StreamRecords {
     unreportedBytes = 0;
   }
 
-  /// The stream has ended. May be called again.
+  /// Reports the pending requests and events when the stream has ended. Idempotent.
   void end(@Nullable EtcdException error) {
-    for (RequestRecord record = open.poll(); record != null; record = open.poll()) {
+    for (RequestRecord record = pending.poll(); record != null; record = pending.poll()) {
       record.end(error);
     }
     if (unreportedBytes > 0) {
@@ -125,7 +127,7 @@ final class StreamRecords {
     }
   }
 
-  /// Any thread.
+  /// Thread-safe.
   long sentBytes() {
     return sentBytes;
   }

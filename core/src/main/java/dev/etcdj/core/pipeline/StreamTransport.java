@@ -5,8 +5,8 @@ import dev.etcdj.proto.wire.WireMessage;
 import org.jspecify.annotations.Nullable;
 
 /// The connection of a streaming call to its client. An adapter implements it and only moves bytes.
-/// It calls [CallLifecycle#close] when the last byte is sent or the client is gone. All methods run
-/// on the call's loop; those with a namesake in [StreamCall] are described there.
+/// It calls [CallLifecycle#close] when the last byte is sent or the client has left. All methods
+/// run on the call's event loop. [StreamCall] documents the methods that have the same name there.
 public interface StreamTransport {
   void request(int count);
 

@@ -9,12 +9,11 @@ import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.proto.wire.WireMessage;
 
 /// A call with one request and one response, as its operation sees it. It is also the callback of
-/// its own proposal or read, so that waiting costs no object. [UnaryLifecycle] implements it.
+/// its own proposal or read, so a wait allocates no object. [UnaryLifecycle] implements it.
 public interface UnaryCall<Q extends MessageLite> extends Call, ProposalCallback, ReadCallback {
-  /// The request.
   Q request();
 
-  /// The request as it came in.
+  /// The serialized request, as the client sent it.
   byte[] requestBytes();
 
   /// The authorized caller. If users or roles have changed while the call waited, it is checked
@@ -23,37 +22,39 @@ public interface UnaryCall<Q extends MessageLite> extends Call, ProposalCallback
   /// @throws EtcdException if the caller has lost its token or its permission
   AuthInfo principal();
 
-  /// Responds with the result of `read`, now or later.
+  /// Runs `read` through [UnaryPermit#execute] and responds with its result, now or later.
   void read(StoreRead read);
 
-  /// Takes note of the proposal whose answer the call waits for: it is given up when the caller
-  /// is gone.
+  /// Records the proposal whose result the call waits for, so that it can be canceled if the client
+  /// leaves. Does not block.
   void waitsFor(Proposal proposal);
 
-  /// Records that a write of this call was applied, for an operation that takes the result of its
-  /// proposal itself. From here on no error tells the client to try again.
+  /// Records that a write of this call was applied. An operation calls this if it receives the
+  /// result of its proposal through its own callback. After this, the call never ends with an error
+  /// that tells the client to retry.
   void markApplied();
 
-  /// Ends the call with its reply; a call that has ended already stays as it is.
+  /// Ends the call with a response, unless it has ended already.
   void reply(WireMessage message);
 
-  /// Ends the call with a reply that is written on this thread, off the call's loop: for long
-  /// ones. A call that has ended already stays as it is. What writing throws is the call's error.
+  /// Ends the call with a large response, unless it has ended already. It is called on a worker
+  /// thread, which writes the response itself so that the event loop is not delayed. An exception
+  /// from the write becomes the call's error.
   ///
-  /// @param paced whether this thread waits for the client after each piece; see [#canPace]
+  /// @param paced whether this thread waits for the client after each chunk; see [#canPace]
   void replyHere(WireMessage message, boolean paced);
 
-  /// Whether the transport can send a response at the client's pace, a few pieces at a time. Any
-  /// thread.
+  /// Whether the transport can send a response at the client's pace, a few chunks at a time.
+  /// Thread-safe.
   default boolean canPace() {
     return false;
   }
 
-  /// As [#reply], with a generated message.
+  /// Ends the call with a protobuf message as its response.
   default void reply(MessageLite message) {
     reply(WireMessage.of(message));
   }
 
   @Override
-  void failed(EtcdException why);
+  void failed(EtcdException error);
 }

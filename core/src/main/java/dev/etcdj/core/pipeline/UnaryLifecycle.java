@@ -14,10 +14,10 @@ import org.jspecify.annotations.Nullable;
 
 /// The state of a unary call, on every transport. The [Pipeline] moves it through its [Stage]s, and
 /// it ends in [#end]. It is also the callback of whatever it waits for, so a wait allocates
-// nothing.
+/// nothing.
 ///
 /// Invariant: once a proposal of the call was applied, the call ends with its response or with an
-/// error that leaves the outcome unknown, never with one that tells the client to try again.
+/// error that leaves the outcome unknown, never with one that tells the client to retry.
 @OwnedBy("event-loop")
 public final class UnaryLifecycle<Q extends MessageLite> extends CallLifecycle<UnaryPermit>
     implements UnaryCall<Q> {
@@ -59,9 +59,9 @@ public final class UnaryLifecycle<Q extends MessageLite> extends CallLifecycle<U
     return policy.acquire(this);
   }
 
-  /// The request of an admitted call has arrived.
+  /// Checks the preconditions and serves the request of an admitted call.
   ///
-  /// @param bytes what it was parsed from; null if it did not arrive as protobuf
+  /// @param bytes the serialized request; null if it did not arrive as protobuf
   public void onRequest(Q received, byte @Nullable [] bytes) {
     if (passesPreconditions()) {
       start(received, bytes);
@@ -80,7 +80,7 @@ public final class UnaryLifecycle<Q extends MessageLite> extends CallLifecycle<U
       thrown(e);
     }
     if (hasEnded()) {
-      // In a flood, the requests of refused calls would fill the heap until their errors are sent.
+      // Under overload, refused requests would fill the heap while their errors wait to be sent.
       request = null;
       requestBytes = null;
     }
@@ -121,15 +121,18 @@ public final class UnaryLifecycle<Q extends MessageLite> extends CallLifecycle<U
     record.proposed(pending.proposedNanos());
   }
 
-  // ---- the ends of waits, from any thread -------------------------------------------------------
+  // ---- callbacks that end a wait ----------------------------------------------------------------
 
+  /// Called on any thread when this member has applied the read index, or the entry that created
+  /// the caller's token. The call continues on its event loop.
   @Override
   public void ready() {
     record.readIndexReached();
     loop().execute(this::resume);
   }
 
-  /// Continues a call that has waited for its permit, its token or the read index.
+  /// Continues a call that has waited for its permit, its token or the read index. Must be called
+  /// on the event loop.
   public void resume() {
     try {
       if (!hasEnded()) {
@@ -140,6 +143,8 @@ public final class UnaryLifecycle<Q extends MessageLite> extends CallLifecycle<U
     }
   }
 
+  /// Receives the result of the call's proposal: on the apply loop if the entry was applied, and
+  /// otherwise on the thread that detected the failure. The call continues on its event loop.
   @Override
   public void done(ApplyResult result) {
     record.decided(result);
@@ -223,7 +228,7 @@ public final class UnaryLifecycle<Q extends MessageLite> extends CallLifecycle<U
         write(message, paced);
       }
       case Failure(EtcdException error) -> {
-        // In a flood, the permits of errors that wait for a flush would use up all capacity.
+        // Under overload, errors that wait for a flush would otherwise hold all permits.
         releasePermit();
         boolean misleading = applied && CallErrors.meansNothingHappened(error);
         EtcdException sent =
@@ -257,7 +262,7 @@ public final class UnaryLifecycle<Q extends MessageLite> extends CallLifecycle<U
       proposal.cancel();
       proposal = null;
     }
-    // The record of a write that Raft still has is completed by its result.
+    // If Raft still has the write, onResult ends the record later.
     if (!awaitsResult) {
       record.closed();
     }
@@ -276,7 +281,7 @@ public final class UnaryLifecycle<Q extends MessageLite> extends CallLifecycle<U
     return stage;
   }
 
-  /// Valid after the stage `RECEIVE`.
+  /// The request's route. It is valid after the stage `RECEIVE`.
   public Route route() {
     return route;
   }

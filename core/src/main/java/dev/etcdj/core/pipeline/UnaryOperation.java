@@ -6,54 +6,57 @@ import dev.etcdj.core.consensus.propose.Proposer;
 import dev.etcdj.core.statemachine.auth.AuthInfo;
 import dev.etcdj.core.statemachine.state.ApplyResult;
 
-/// How an RPC with one request and one reply is served. The [Pipeline] asks in the order of the
-/// methods here, on the call's loop; nothing may block. An
-/// [dev.etcdj.proto.status.EtcdException] thrown here is the call's answer.
+/// The implementation of an RPC with one request and one response. The [Pipeline] calls [#route],
+/// [#quotaCost] and [#validate], and then either [#propose] and [#applied], or [#read].
+///
+/// All methods run on the call's event loop and must not block. If one throws an
+/// [dev.etcdj.proto.status.EtcdException], the client gets that error.
 public abstract non-sealed class UnaryOperation<Q extends MessageLite> extends Operation<Q> {
-  /// The way of a request.
+  /// The path that a request takes through the pipeline.
   public enum Route {
-    /// Through the log, and answered by what came of it.
+    /// The request is proposed to Raft, and the response is built from the result of its entry.
     PROPOSE,
-    /// Answered from this member's state once that holds everything acknowledged before.
+    /// The request reads this member's state, once that includes all writes that were acknowledged
+    /// before the request arrived.
     READ_LINEARIZABLE,
-    /// Answered from this member's state as it is.
+    /// The request reads this member's current state, which may be stale.
     READ_SERIALIZABLE,
-    /// Answered by what calls to other operations come to, each of which goes its own way and has
-    /// its own caller looked at.
+    /// The operation makes nested calls to other operations, as a lock does. Each nested call has
+    /// its own route, and is authenticated and authorized separately.
     COMPOSED
   }
 
-  protected UnaryOperation(String name, Q example, LearnerPolicy learners) {
-    super(name, example, learners);
+  protected UnaryOperation(String name, Q requestPrototype, LearnerPolicy learnerPolicy) {
+    super(name, requestPrototype, learnerPolicy);
   }
 
-  /// Bytes that it adds to the store (KV-121); 0 is not held against the quota.
+  /// Returns the bytes that the request adds to the store (KV-121). A request with a cost of 0 is
+  /// exempt from the storage quota.
   public long quotaCost(Q request) {
     return 0;
   }
 
-  /// The key that the request is mainly about; empty if it has none.
+  /// Returns the request's main key; empty if it has none.
   public ByteString key(Q request) {
     return ByteString.EMPTY;
   }
 
-  /// Throws what is wrong with the request.
+  /// Throws the error for the client if the request is invalid.
   public void validate(Q request) {}
 
-  /// The way it goes.
   public abstract Route route(Q request);
 
-  /// Proposes the request, now or later, with the call as the one that waits.
-  protected void propose(Proposer proposer, UnaryCall<Q> call, AuthInfo who) {
+  /// Proposes the request, now or later, with `call` as the proposal's callback.
+  protected void propose(Proposer proposer, UnaryCall<Q> call, AuthInfo principal) {
     throw new IllegalStateException(name() + " proposes nothing");
   }
 
-  /// Answers with what its proposal came to, which is no refusal.
+  /// Responds with the result of the proposal. It is not called if the proposal was refused.
   protected void applied(UnaryCall<Q> call, ApplyResult result) {
     throw new IllegalStateException(name() + " proposes nothing");
   }
 
-  /// Answers from this member's state, now or later.
+  /// Responds from this member's state, now or later. It also runs the route `COMPOSED`.
   protected void read(UnaryCall<Q> call) {
     throw new IllegalStateException(name() + " does not read");
   }

@@ -5,13 +5,13 @@ import dev.etcdj.core.statemachine.auth.AuthInfo;
 import dev.etcdj.core.statemachine.state.ApplyResult;
 import org.jspecify.annotations.Nullable;
 
-/// The permit of a unary call. The [Pipeline] calls the methods in the order in which they stand.
+/// The permit of a unary call. The [Pipeline] calls the methods in the order of their declaration.
 ///
 /// Every permit ends with [#release]. A permit that has admitted a write also gets one of
 /// [#onResult] and [#onWithdrawn], because an entry can outlive its call.
 public interface UnaryPermit extends Permit {
-  /// As [#checkServing], for a write that has found the store full. It may be the first call to
-  /// find that out.
+  /// Works like [#checkServing], for a write that found the store full. The policy may not know yet
+  /// that the store is full, because this write can be the first to detect it.
   void checkServingWhenFull();
 
   /// Accounts for the parsed request.
@@ -30,7 +30,7 @@ public interface UnaryPermit extends Permit {
 
   /// Charges the write to its quotas, immediately before it is proposed.
   ///
-  /// @throws EtcdException if it exceeds one
+  /// @throws EtcdException if the write exceeds a quota
   void chargeQuotas(AuthInfo principal);
 
   /// Runs `read` on a thread that the policy chooses, and responds to the call with its result.
@@ -46,11 +46,11 @@ public interface UnaryPermit extends Permit {
   /// left. Otherwise a client could exceed the bound on writes by canceling them.
   boolean awaitsResult();
 
-  /// The call's proposal was applied, or has failed.
+  /// Called when the call's proposal was applied or has failed.
   ///
-  /// @param proposal null if the call does not know it
+  /// @param proposal null if the call has not recorded its proposal, as when it is refused at once
   void onResult(ApplyResult result, @Nullable Proposal proposal);
 
-  /// The call has ended, and Raft has no entry of it.
+  /// Called if the call has ended before Raft received its entry.
   void onWithdrawn();
 }

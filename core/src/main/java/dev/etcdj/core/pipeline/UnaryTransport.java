@@ -3,24 +3,25 @@ package dev.etcdj.core.pipeline;
 import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.proto.wire.WireMessage;
 
-/// The way back to the client of a unary call. An adapter implements it and only moves bytes. One
-/// of the methods is called, once; then the adapter calls [CallLifecycle#close] when it holds
-/// nothing of the response any more.
+/// Sends the outcome of a unary call to its client. An adapter implements it and only moves bytes.
+/// The call uses one of the send methods, once. The adapter then calls [CallLifecycle#close] when
+/// it has released the response's memory.
 public interface UnaryTransport {
-  /// Sends the response, which is valid during this call only. On the call's loop, or on the thread
-  /// of a large read.
+  /// Sends the response, which is valid only until this method returns. Runs on the call's event
+  /// loop, or on the worker thread of a large read.
   void sendResponse(WireMessage response);
 
-  /// Whether [#sendPaced] holds only a few pieces of a response at a time. Any thread.
+  /// Whether [#sendPaced] holds only a few chunks of a response at a time. Thread-safe.
   default boolean canPace() {
     return false;
   }
 
-  /// As [#sendResponse], on a thread that may wait for the client.
+  /// Works like [#sendResponse], but runs on a worker thread and may block until the client reads.
   default void sendPaced(WireMessage response) {
     sendResponse(response);
   }
 
-  /// Sends the error, also after a response whose writing has thrown. On the call's loop.
+  /// Sends the error. It is also called after writing a response has thrown. Runs on the call's
+  /// event loop.
   void sendError(EtcdException error);
 }

@@ -8,31 +8,31 @@ import dev.etcdj.mvcc.watch.WatchStream;
 public interface WatchFlowControl {
   WatchStream stream();
 
-  /// The stream may have events to send. Any thread.
+  /// Called when the stream may have events to send. Thread-safe.
   default void onEvents() {}
 
-  /// The transport can take a message.
+  /// Called when the transport can take a message.
   default void onReady() {}
 
-  /// The stream has something to send, and the transport's send queue is full.
+  /// Called when the stream has something to send and the transport's send queue is full.
   default void onSendQueueFull() {}
 
-  /// How many bytes one round of sending may take if it goes on after the send queue is full. Such
-  /// a batch lets many messages share one flush.
+  /// The maximum size of a round of sending that continues after the send queue is full. Such a
+  /// batch lets many messages share one flush.
   default long maxBatchBytes() {
     return 0;
   }
 
-  /// A round of sending has ended.
+  /// Called after each round of sending.
   ///
   /// @param excessBytes the part of `sentBytes` that was added to a full send queue
   default void onSent(long sentBytes, long excessBytes) {}
 
-  /// For how long the client has been unable to take a message; 0 if it can. Any thread.
+  /// How long the client has been unable to take a message; 0 if it can take one. Thread-safe.
   default long stalledNanos() {
     return 0;
   }
 
-  /// The call has ended. The caller closes the [#stream] afterwards.
+  /// Called when the call has ended. The handler closes the [#stream] afterwards.
   default void close() {}
 }

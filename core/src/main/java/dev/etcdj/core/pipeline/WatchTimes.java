@@ -1,9 +1,9 @@
 package dev.etcdj.core.pipeline;
 
-/// Is told how long it takes to give the client of a watch stream what there is for it. Any thread;
-/// must be cheap.
+/// Measures how long each round of sending on a watch stream takes. All event loops call it, so it
+/// must be thread-safe and cheap.
 public interface WatchTimes {
-  /// Times nothing.
+  /// A timer that measures nothing.
   WatchTimes NONE =
       new WatchTimes() {
         @Override
@@ -12,19 +12,22 @@ public interface WatchTimes {
         }
 
         @Override
-        public void sent(long began, Kind kind, int events) {}
+        public void sent(long startNanos, Kind kind, int events) {}
       };
 
-  /// What was sent, by what weighs most.
+  /// The kind of messages in a round. A round with any events counts as `EVENTS`, and other rounds
+  /// count as the kind of their last message.
   enum Kind {
     CONTROL,
     PROGRESS,
     EVENTS
   }
 
-  /// @return what [#sent] is to be told
+  /// Returns the start time to pass to [#sent].
   long begin();
 
-  /// @param events that were sent
-  void sent(long began, Kind kind, int events);
+  /// Records a round that has ended.
+  ///
+  /// @param events the number of events that it sent
+  void sent(long startNanos, Kind kind, int events);
 }

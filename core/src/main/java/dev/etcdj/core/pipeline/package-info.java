@@ -5,22 +5,42 @@
 /// 1. [Stage] and [Pipeline]: the stages of a unary call, from top to bottom.
 /// 2. [UnaryLifecycle] and [StreamLifecycle]: the state of a call, and how it ends.
 /// 3. [UnaryOperation] and [StreamOperation]: what an RPC implements.
-/// 4. [UnaryTransport] and [StreamTransport]: what an adapter implements.
+/// 4. [UnaryTransport] and [StreamTransport]: what the adapter for a transport, such as gRPC,
+///    implements.
 /// 5. [OverloadPolicy]: what overload control implements. [AdmitAll] is the simplest policy.
 ///
 /// [Access] identifies the caller with an [Authenticator] and checks its permissions. A
 /// [RequestObserver] gets the [RequestRecord] of each request that ends.
 ///
+/// A put takes this path:
+///
+/// 1. On the event loop, the adapter creates a [UnaryLifecycle] and calls [CallLifecycle#admit] and
+///    [UnaryLifecycle#onRequest]. The [Pipeline] runs the stages.
+/// 2. [ProposedOperation] passes the request to the `Proposer`, which queues it for the Raft loop.
+/// 3. The apply loop applies the committed entry and calls [UnaryLifecycle#done].
+/// 4. Back on the event loop, [ProposedOperation#answer] builds the response, and the
+///    [UnaryTransport] sends it.
+///
+/// A linearizable range begins in the same way, and then takes this path:
+///
+/// 1. The call waits in `LinearizableReads`, which calls [UnaryLifecycle#ready] when this member
+///    has applied the read index.
+/// 2. Back on the event loop, [Pipeline#resume] authenticates and authorizes the caller.
+/// 3. The operation passes a [StoreRead] to [UnaryPermit#execute], which reads the store and
+///    responds. The policy may move a large read to a worker thread.
+///
+/// The package `service.watch` describes the path of a watch.
+///
 /// | thread | does | may block on |
 /// |---|---|---|
-/// | the call's event loop | runs the call and its operation | the store's pages, if it reads keys
-// |
-/// | apply-loop | notifies calls that wait for a proposal or an index | nothing here |
+/// | the call's event loop | runs the call and its operation | page faults, if it reads keys |
+/// | a worker of the policy | runs a large read and writes its response | page faults, the client |
+/// | raft-loop, apply-loop | notifies calls that wait for a proposal or an index | nothing here |
 /// | timers | finds streams whose member has lost the leader | nothing |
 ///
-/// Invariants: a call ends once. Only its event loop changes its state, except that the thread of a
-/// large read may end it. The caller's identity is a parameter and never thread-local. A call that
-/// waits for its client holds no read transaction.
+/// Invariants: a call ends once. Only its event loop changes its state, except that the worker
+/// thread of a large read may end it. The caller's identity is a parameter and never thread-local.
+/// A call that waits for its client holds no read transaction.
 @NullMarked
 package dev.etcdj.core.pipeline;
 

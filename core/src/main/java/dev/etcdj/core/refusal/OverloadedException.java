@@ -3,7 +3,7 @@ package dev.etcdj.core.refusal;
 import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.proto.status.RpcError;
 
-/// A refusal, with the reason that the metric needs.
+/// The error for a request that overload control refused. Its reason labels the metric of refusals.
 public final class OverloadedException extends EtcdException {
   private static final long serialVersionUID = 1L;
 

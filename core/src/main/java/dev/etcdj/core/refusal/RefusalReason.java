@@ -4,27 +4,26 @@ import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.proto.status.RpcError;
 import java.util.Locale;
 
-/// Why a call was refused. The name is the label of a metric.
+/// The reason for which a call was refused. The constant's name is the label of a metric.
 public enum RefusalReason {
-  /// The pool is empty, and the call belongs to its largest holder.
+  /// The memory pool is exhausted, and the call belongs to the pool's largest consumer.
   OPEN_CALLS,
-  /// The pool has no room for the request, nor for letting it wait.
+  /// The memory pool has no capacity to serve the request or to queue it.
   REQUEST_MEMORY,
-  /// A call waited for the memory of its response: in a full queue, or for too long.
+  /// A call needed memory for its response, and the wait queue was full or the wait timed out.
   RESPONSE_MEMORY,
-  /// The request exceeds a size limit. Its error names the limit,
-  /// because a retry would not help.
+  /// The request exceeds a size limit. Its error names the limit, because a retry would not help.
   SIZE_LIMIT,
 
-  /// Never counted: writes wait in the write window while apply is behind (KV-24). The label stays.
+  /// This reason is never used, because writes wait instead while the apply loop is behind (etcd
+  /// refuses them, KV-24). Its label remains for existing dashboards.
   APPLY_BACKLOG,
-  /// A write waited for the write window: in the longest queue when the queues were full, or for
-  // too
-  /// long.
+  /// A write waited for the write window, which limits the writes in progress. It timed out, or it
+  /// was in the longest queue when the queues were full.
   PROPOSAL_BACKLOG,
-  /// As [#PROPOSAL_BACKLOG], for a write whose key has watchers that are behind.
+  /// The same as [#PROPOSAL_BACKLOG], for a write whose key has watchers that are behind.
   WATCH_BACKLOG,
-  /// The queue of proposals for the raft loop is full.
+  /// The queue of proposals for the Raft loop is full.
   RAFT_QUEUE,
   /// The queue of linearizable reads, or that of large reads, is full.
   READ_QUEUE,
@@ -50,15 +49,15 @@ public enum RefusalReason {
 
   /// The error for [#SIZE_LIMIT].
   ///
-  /// @param what the subject of the sentence
-  /// @param limit its name in the table of limits
-  /// @param size the limit, with its unit
+  /// @param subject what exceeds the limit, such as "the request"
+  /// @param limit the limit's name in the table of limits
+  /// @param size the limit's value, with its unit
   /// @param remedy what the client can do
-  public static EtcdException exceeds(String what, String limit, String size, String remedy) {
+  public static EtcdException exceeds(String subject, String limit, String size, String remedy) {
     return new OverloadedException(
         SIZE_LIMIT,
         "etcdserver: %s exceeds the member's limit \"%s\" of %s; %s, or raise --memory-limit"
-            .formatted(what, limit, size, remedy));
+            .formatted(subject, limit, size, remedy));
   }
 
   /// The error for a request with more than `max` fields.
