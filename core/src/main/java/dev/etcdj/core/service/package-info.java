@@ -1,7 +1,7 @@
 /// Implements etcd's services `KV`, `Watch`, `Lease` and `Auth`, one package for each.
 ///
-/// Each RPC is an operation of the package `pipeline`, and gets only the parts that it uses.
-/// `NodeServices` lists them all. They run on the event loop of their call.
+/// Each RPC is an `Operation` of the package `pipeline`, and gets only the dependencies that it
+/// uses. `NodeServices` creates them all. They run on the event loop of their call.
 @NullMarked
 package dev.etcdj.core.service;
 

@@ -42,33 +42,39 @@ import java.util.List;
 import java.util.function.Function;
 import java.util.function.ToLongFunction;
 
-/// `etcdserverpb.Auth`, but for what has to do with passwords ([PasswordOperations]). All of it
-/// goes through the log, questions too, and apply asks for the permission.
+/// The RPCs of the service `etcdserverpb.Auth`, except those in [PasswordOperations]. All of them
+/// are proposed to Raft, even the reads, and the apply loop checks their permissions.
 public final class AuthOperations {
   private AuthOperations() {}
 
-  /// One RPC on users and roles: the request as it is, an answer of a header and what apply said.
+  /// An RPC that proposes its request unchanged, and builds its response from a header and the
+  /// result of the entry.
   private static final class Rpc<Q extends MessageLite, R extends ApplyResult>
       extends ProposedOperation<Q, R> {
     private final ResponseHeaders headers;
     private final Function<Q, Permission> permission;
     private final ToLongFunction<R> revision;
-    private final Answer<R> answer;
+    private final ResponseFactory<R> responseFactory;
 
     Rpc(
         ResponseHeaders headers,
         String method,
-        Q example,
+        Q requestPrototype,
         int field,
         Function<Q, Permission> permission,
         Class<R> resultType,
         ToLongFunction<R> revision,
-        Answer<R> answer) {
-      super("etcdserverpb.Auth/" + method, example, LearnerPolicy.REFUSED, field, resultType);
+        ResponseFactory<R> responseFactory) {
+      super(
+          "etcdserverpb.Auth/" + method,
+          requestPrototype,
+          LearnerPolicy.REFUSED,
+          field,
+          resultType);
       this.headers = headers;
       this.permission = permission;
       this.revision = revision;
-      this.answer = answer;
+      this.responseFactory = responseFactory;
     }
 
     @Override
@@ -83,48 +89,48 @@ public final class AuthOperations {
 
     @Override
     protected void answer(UnaryCall<Q> call, R result) {
-      call.reply(answer.with(headers.message(revision.applyAsLong(result)), result));
+      call.reply(responseFactory.create(headers.message(revision.applyAsLong(result)), result));
     }
   }
 
-  private interface Answer<R> {
-    MessageLite with(ResponseHeader header, R result);
+  private interface ResponseFactory<R> {
+    MessageLite create(ResponseHeader header, R result);
   }
 
-  /// A change that only root may make, answered with a header alone.
+  /// Defines a change that only root may make, and whose response has only a header.
   private static <Q extends MessageLite> Rpc<Q, ApplyResult.AuthDone> change(
       ResponseHeaders headers,
       String method,
-      Q example,
+      Q requestPrototype,
       int field,
-      Function<ResponseHeader, MessageLite> answer) {
+      Function<ResponseHeader, MessageLite> responseFactory) {
     return new Rpc<>(
         headers,
         method,
-        example,
+        requestPrototype,
         field,
         _ -> Permission.ROOT,
         ApplyResult.AuthDone.class,
         ApplyResult.AuthDone::revision,
-        (header, _) -> answer.apply(header));
+        (header, _) -> responseFactory.apply(header));
   }
 
   private static <Q extends MessageLite> Rpc<Q, ApplyResult.Names> names(
       ResponseHeaders headers,
       String method,
-      Q example,
+      Q requestPrototype,
       int field,
       Function<Q, Permission> permission,
-      Answer<ApplyResult.Names> answer) {
+      ResponseFactory<ApplyResult.Names> responseFactory) {
     return new Rpc<>(
         headers,
         method,
-        example,
+        requestPrototype,
         field,
         permission,
         ApplyResult.Names.class,
         ApplyResult.Names::revision,
-        answer);
+        responseFactory);
   }
 
   public static List<Operation<?>> all(ResponseHeaders headers) {
@@ -210,7 +216,7 @@ public final class AuthOperations {
             header -> AuthRoleRevokePermissionResponse.newBuilder().setHeader(header).build()));
   }
 
-  /// AUTH-8.
+  /// Defines `AuthStatus`, which requires no permission (AUTH-8).
   private static Operation<?> status(ResponseHeaders headers) {
     return new Rpc<>(
         headers,

@@ -29,22 +29,28 @@ import dev.etcdj.proto.etcdserverpb.InternalRaftRequest;
 import dev.etcdj.proto.status.RpcError;
 import java.util.function.Consumer;
 
-/// What of `etcdserverpb.Auth` hashes or checks a password: off the call's loop, and before
-/// anything is proposed, so that no password comes into the log (AUTH-10).
+/// The RPCs of the service `etcdserverpb.Auth` that hash or verify a password. They do so on
+/// another thread than the call's event loop, and before they propose anything, so that no
+/// plaintext password enters the Raft log (AUTH-10).
 public final class PasswordOperations {
   private PasswordOperations() {}
 
-  /// Proposes a request with a hash in the place of the password. Only root gets so far: hashing
-  /// is work that nobody else may ask for. Apply asks again.
-  private abstract static class Hashed<Q extends MessageLite>
+  /// Proposes a request with its password replaced by a hash. Hashing is expensive, so the root
+  /// permission is checked first. The apply loop checks it again.
+  private abstract static class HashingOperation<Q extends MessageLite>
       extends ProposedOperation<Q, ApplyResult.AuthDone> {
     final ResponseHeaders headers;
     private final Passwords passwords;
 
-    Hashed(ResponseHeaders headers, Passwords passwords, String method, Q example, int field) {
+    HashingOperation(
+        ResponseHeaders headers,
+        Passwords passwords,
+        String method,
+        Q requestPrototype,
+        int field) {
       super(
           "etcdserverpb.Auth/" + method,
-          example,
+          requestPrototype,
           LearnerPolicy.REFUSED,
           field,
           ApplyResult.AuthDone.class);
@@ -52,10 +58,10 @@ public final class PasswordOperations {
       this.passwords = passwords;
     }
 
-    /// Empty when there is nothing to hash.
+    /// Returns the plaintext password; empty if there is nothing to hash.
     abstract String password(Q request);
 
-    abstract boolean isHashed(Q request);
+    abstract boolean needsHash(Q request);
 
     abstract MessageLite withHash(Q request, String hash);
 
@@ -64,34 +70,34 @@ public final class PasswordOperations {
       return Permission.ROOT;
     }
 
-    /// AUTH-11.
+    /// Rejects a password that exceeds bcrypt's limit of 72 bytes (AUTH-11).
     @Override
     public final void validate(Q request) {
-      if (isHashed(request)) {
+      if (needsHash(request)) {
         Passwords.requireHashable(password(request));
       }
     }
 
     @Override
-    protected final void propose(Proposer proposer, UnaryCall<Q> call, AuthInfo who) {
+    protected final void propose(Proposer proposer, UnaryCall<Q> call, AuthInfo principal) {
       Q request = call.request();
-      if (isHashed(request)) {
+      if (needsHash(request)) {
         passwords.hash(
             password(request),
-            hash -> call.loop().execute(() -> propose(proposer, call, who, hash)));
+            hash -> call.loop().execute(() -> propose(proposer, call, principal, hash)));
       } else {
-        propose(proposer, call, who, "");
+        propose(proposer, call, principal, "");
       }
     }
 
-    private void propose(Proposer proposer, UnaryCall<Q> call, AuthInfo who, String hash) {
+    private void propose(Proposer proposer, UnaryCall<Q> call, AuthInfo principal, String hash) {
       if (!call.hasEnded()) {
-        propose(proposer, call, who, withHash(call.request(), hash).toByteArray());
+        propose(proposer, call, principal, withHash(call.request(), hash).toByteArray());
       }
     }
   }
 
-  public static final class UserAdd extends Hashed<AuthUserAddRequest> {
+  public static final class UserAdd extends HashingOperation<AuthUserAddRequest> {
     public UserAdd(ResponseHeaders headers, Passwords passwords) {
       super(
           headers,
@@ -101,9 +107,9 @@ public final class PasswordOperations {
           InternalRaftRequest.AUTH_USER_ADD_FIELD_NUMBER);
     }
 
-    /// An empty password is one too (AUTH-12).
+    /// An empty password is hashed too, and the user can log in with it (AUTH-12).
     @Override
-    boolean isHashed(AuthUserAddRequest request) {
+    boolean needsHash(AuthUserAddRequest request) {
       return !request.getOptions().getNoPassword();
     }
 
@@ -124,7 +130,8 @@ public final class PasswordOperations {
     }
   }
 
-  public static final class UserChangePassword extends Hashed<AuthUserChangePasswordRequest> {
+  public static final class UserChangePassword
+      extends HashingOperation<AuthUserChangePasswordRequest> {
     public UserChangePassword(ResponseHeaders headers, Passwords passwords) {
       super(
           headers,
@@ -134,9 +141,9 @@ public final class PasswordOperations {
           InternalRaftRequest.AUTH_USER_CHANGE_PASSWORD_FIELD_NUMBER);
     }
 
-    /// An empty one leaves no hash, and nobody can log in any more (AUTH-15).
+    /// An empty password stores an empty hash, so the user cannot log in afterwards (AUTH-15).
     @Override
-    boolean isHashed(AuthUserChangePasswordRequest request) {
+    boolean needsHash(AuthUserChangePasswordRequest request) {
       return !request.getPassword().isEmpty();
     }
 
@@ -160,7 +167,8 @@ public final class PasswordOperations {
     }
   }
 
-  /// Checks the password here, and has the log say it to everybody (AUTH-50).
+  /// Verifies the password on this member after a read index, then proposes the login, and issues a
+  /// token when that is applied (AUTH-50).
   public static final class Authenticate extends UnaryOperation<AuthenticateRequest> {
     private final ReplicatedState state;
     private final ResponseHeaders headers;
@@ -217,10 +225,10 @@ public final class PasswordOperations {
               request.getName(),
               user.getPassword(),
               request.getPassword(),
-              onLoop(call, outcome -> checked(call, users.revision(), outcome)));
+              onLoop(call, outcome -> onPasswordChecked(call, users.revision(), outcome)));
     }
 
-    private void checked(
+    private void onPasswordChecked(
         UnaryCall<AuthenticateRequest> call, long authRevision, Passwords.Outcome outcome) {
       switch (outcome) {
         case WRONG -> throw RpcError.AUTH_FAILED.exception();
@@ -235,12 +243,12 @@ public final class PasswordOperations {
               proposer.propose(
                   InternalRaftRequest.AUTHENTICATE_FIELD_NUMBER,
                   login,
-                  onLoop(call, (ApplyResult r) -> loggedIn(call, authRevision, r))::accept));
+                  onLoop(call, (ApplyResult r) -> onLoginResult(call, authRevision, r))::accept));
         }
       }
     }
 
-    private void loggedIn(
+    private void onLoginResult(
         UnaryCall<AuthenticateRequest> call, long authRevision, ApplyResult result) {
       if (result instanceof ApplyResult.Refused refused) {
         throw refused.error();
@@ -248,20 +256,23 @@ public final class PasswordOperations {
       call.markApplied();
       ApplyResult.LoggedIn login = (ApplyResult.LoggedIn) result;
       if (login.authRevision() == authRevision) {
-        credentials.tokens().issue(login, onLoop(call, token -> call.reply(answer(login, token))));
+        credentials
+            .tokens()
+            .issue(login, onLoop(call, token -> call.reply(response(login, token))));
       } else {
-        read(call); // users have changed since the password was right
+        read(call); // Users or roles have changed since the password check, so repeat it.
       }
     }
 
-    private AuthenticateResponse answer(ApplyResult.LoggedIn login, String token) {
+    private AuthenticateResponse response(ApplyResult.LoggedIn login, String token) {
       return AuthenticateResponse.newBuilder()
           .setHeader(headers.message(login.revision()))
           .setToken(token)
           .build();
     }
 
-    /// Goes on with the call when what it waits for is there; what is thrown then is its answer.
+    /// Wraps `next` in a callback that runs it on the call's event loop, unless the call has ended.
+    /// An exception from `next` becomes the call's error.
     private <T> Consumer<T> onLoop(UnaryCall<AuthenticateRequest> call, Consumer<T> next) {
       return value ->
           call.loop()

@@ -13,7 +13,7 @@ import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.proto.status.RpcError;
 import org.jspecify.annotations.Nullable;
 
-/// Recognises callers by their token, or by their certificate when they send none (AUTH-40..43).
+/// Identifies a caller by its token, or by its certificate if it sends no token (AUTH-40..43).
 public final class TokenAuthenticator implements Authenticator {
   private static final String BEARER = "Bearer ";
 
@@ -31,7 +31,7 @@ public final class TokenAuthenticator implements Authenticator {
   }
 
   @Override
-  public @Nullable AuthInfo authenticate(Call call, ReadCallback waiting) {
+  public @Nullable AuthInfo authenticate(Call call, ReadCallback callback) {
     Caller caller = call.caller();
     long revision = state.auth().current().revision();
     String token = caller.token();
@@ -42,39 +42,39 @@ public final class TokenAuthenticator implements Authenticator {
     if (token.startsWith(BEARER)) {
       token = token.substring(BEARER.length());
     }
-    AuthInfo who = tokens.find(token, revision);
-    if (who != null) {
-      return who;
+    AuthInfo principal = tokens.find(token, revision);
+    if (principal != null) {
+      return principal;
     }
-    if (!isYetToCome(token)) {
+    if (!isEntryUnapplied(token)) {
       throw RpcError.INVALID_AUTH_TOKEN.exception();
     }
-    awaitEntry(token, waiting);
+    awaitEntry(token, callback);
     return null;
   }
 
-  private boolean isYetToCome(String token) {
+  private boolean isEntryUnapplied(String token) {
     return tokens.madeAt(token) > applier.appliedIndex();
   }
 
-  /// Another member may have applied the entry already that made the token (AUTH-56). A
-  /// linearizable read waits for everything that anybody has been answered; what is still to come
-  /// after that is nobody's token.
-  private void awaitEntry(String token, ReadCallback waiting) {
+  /// Waits for the entry that created the token, which another member may have applied first
+  /// (AUTH-56). A linearizable read waits for every entry whose response any client has received.
+  /// If the token's index is still not applied after that, the token is invalid.
+  private void awaitEntry(String token, ReadCallback callback) {
     readIndex.await(
         new ReadCallback() {
           @Override
           public void ready() {
-            if (isYetToCome(token)) {
-              waiting.failed(RpcError.INVALID_AUTH_TOKEN.exception());
+            if (isEntryUnapplied(token)) {
+              callback.failed(RpcError.INVALID_AUTH_TOKEN.exception());
             } else {
-              waiting.ready();
+              callback.ready();
             }
           }
 
           @Override
-          public void failed(EtcdException why) {
-            waiting.failed(why);
+          public void failed(EtcdException error) {
+            callback.failed(error);
           }
         });
   }

@@ -5,7 +5,8 @@ import dev.etcdj.mvcc.txn.RangeQuery;
 import java.util.Comparator;
 import java.util.List;
 
-/// Sorts one chunk of a streamed range that has a sort target and no order (KV-45, KV-56).
+/// Sorts one chunk of a streamed range whose request has a sort target and the order `NONE`. etcd
+/// sorts such a range in ascending order of the target (KV-45, KV-56).
 final class ChunkOrder {
   private record Row(byte[] raw, WireKeyValue parsed) {}
 

@@ -34,7 +34,7 @@ import dev.etcdj.proto.status.EtcdException;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
-/// `etcdserverpb.KV`.
+/// The RPCs of the service `etcdserverpb.KV`.
 public final class KvOperations {
   private KvOperations() {}
 
@@ -114,17 +114,18 @@ public final class KvOperations {
 
   // ---- writes -----------------------------------------------------------------------------------
 
-  /// What the store executes. Apply checks the permission.
+  /// The base class of the writes that the MVCC store executes: `Put`, `DeleteRange` and `Txn`.
   private abstract static class Write<Q extends MessageLite>
       extends ProposedOperation<Q, ApplyResult.Executed> {
     final ResponseHeaders headers;
 
-    Write(String name, Q example, int field, ResponseHeaders headers) {
-      super(name, example, LearnerPolicy.REFUSED, field, ApplyResult.Executed.class);
+    Write(String name, Q requestPrototype, int field, ResponseHeaders headers) {
+      super(name, requestPrototype, LearnerPolicy.REFUSED, field, ApplyResult.Executed.class);
       this.headers = headers;
     }
 
-    /// Apply asks for it, unless nothing is proposed.
+    /// The apply loop checks the permission of a write. Only a read-only transaction, which is not
+    /// proposed, is checked up front.
     @Override
     public final Permission permissionToBegin(Q request) {
       return route(request) == Route.PROPOSE ? Permission.NOTHING : permission(request);
@@ -209,7 +210,7 @@ public final class KvOperations {
     }
   }
 
-  /// Goes through the log unless it only reads.
+  /// A transaction is proposed to Raft unless it is read-only.
   public static final class Txn extends Write<TxnRequest> {
     private final ReplicatedState state;
     private final int maxTxnOps;
@@ -262,7 +263,8 @@ public final class KvOperations {
       call.read(new StoreRead.OfTxn(state, headers, Commands.convert(call.request())));
     }
 
-    /// KV-94.
+    /// Whether the transaction is read-only: both branches contain only ranges, and no nested
+    /// transaction (KV-94).
     private static boolean onlyRanges(TxnRequest request) {
       return onlyRanges(request.getSuccessList()) && onlyRanges(request.getFailureList());
     }
@@ -276,7 +278,8 @@ public final class KvOperations {
       return true;
     }
 
-    /// KV-94, KV-95.
+    /// A read-only transaction is serializable if all its ranges are, or if it has none (KV-94,
+    /// KV-95).
     private static boolean isSerializable(TxnRequest request) {
       return isSerializable(request.getSuccessList()) && isSerializable(request.getFailureList());
     }
@@ -317,6 +320,8 @@ public final class KvOperations {
       return new Command.Compact(request.getRevision());
     }
 
+    /// Responds at once, or for a physical compaction after the old revisions are deleted and the
+    /// backend has committed.
     @Override
     protected void answer(UnaryCall<CompactionRequest> call, ApplyResult.Compacted result) {
       if (!call.request().getPhysical()) {
@@ -333,8 +338,8 @@ public final class KvOperations {
                           () -> {
                             if (failure == null) {
                               reply(call, result);
-                            } else if (failure.getCause() instanceof EtcdException replaced) {
-                              call.fail(replaced);
+                            } else if (failure.getCause() instanceof EtcdException storeReplaced) {
+                              call.fail(storeReplaced);
                             } else {
                               call.fail(CallErrors.stopped());
                             }

@@ -21,8 +21,8 @@ import dev.etcdj.proto.status.RpcError;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// One `RangeStream`: reads a chunk whenever the client has room for one, so nothing piles up and
-/// no snapshot of the store is held meanwhile (KV-55..61).
+/// Serves one `RangeStream` call (KV-55..61). It reads a chunk only when the transport can send it,
+/// so chunks do not accumulate, and no read transaction stays open while the client is slow.
 final class RangeStreamHandler implements StreamHandler<RangeRequest>, ReadCallback, Runnable {
   private static final long FIRST_CHUNK_KEYS = 10;
 
@@ -31,20 +31,21 @@ final class RangeStreamHandler implements StreamHandler<RangeRequest>, ReadCallb
   private final Access access;
   private @Nullable RangeRequest request;
   private @Nullable RangeQuery query;
-  private AuthInfo who = AuthInfo.NONE;
+  private AuthInfo principal = AuthInfo.NONE;
   private boolean queued;
 
   /// Whether a chunk is being read, which another thread may do.
   private boolean reading;
 
-  // Set by the first chunk: what is read, what the last chunk tells, and where to go on.
-  private boolean begun;
+  // The first chunk sets these: the revision to read, and the last chunk's header and count.
+  private boolean started;
   private long revision;
   private long headerRevision;
   private long count;
-  private long left;
+
+  private long remainingKeys;
   private long chunkKeys = FIRST_CHUNK_KEYS;
-  private ByteString from = ByteString.EMPTY;
+  private ByteString nextKey = ByteString.EMPTY;
 
   RangeStreamHandler(KvOperations.RangeStream operation, StreamCall call, Access access) {
     this.operation = operation;
@@ -73,36 +74,38 @@ final class RangeStreamHandler implements StreamHandler<RangeRequest>, ReadCallb
     }
   }
 
-  /// What is acknowledged may be read, or the caller can be recognised.
+  /// Called on any thread when this member has applied the read index, or the entry that created
+  /// the caller's token.
   @Override
   public void ready() {
     call.loop().execute(this::begin);
   }
 
   @Override
-  public void failed(EtcdException why) {
-    call.failed(why);
+  public void failed(EtcdException error) {
+    call.failed(error);
   }
 
   private void begin() {
     RangeRequest received = request;
-    AuthInfo admitted =
+    AuthInfo authorized =
         call.hasEnded() || received == null
             ? null
             : access.admitted(operation, received, call, this);
-    if (admitted == null || received == null) {
+    if (authorized == null || received == null) {
       return;
     }
-    who = admitted;
+    principal = authorized;
     call.permit().setKey(received.getKey());
     call.open();
     query = Commands.query(received);
-    from = received.getKey();
-    left = received.getLimit() > 0 ? received.getLimit() : Long.MAX_VALUE;
+    nextKey = received.getKey();
+    remainingKeys = received.getLimit() > 0 ? received.getLimit() : Long.MAX_VALUE;
     onReady();
   }
 
-  /// Waits for its turn: what is sent from here would make room, and so on without end.
+  /// Queues the next chunk as a background task. A chunk sent from here would drain the send queue
+  /// and trigger this callback again, without ever yielding the event loop.
   @Override
   public void onReady() {
     if (!queued) {
@@ -111,55 +114,58 @@ final class RangeStreamHandler implements StreamHandler<RangeRequest>, ReadCallb
     }
   }
 
-  /// Sends a chunk if there is room for one.
+  /// Reads the next chunk if the transport can take it. The permit chooses the thread for the read,
+  /// and then calls [#send] on the event loop.
   @Override
   public void run() {
     queued = false;
-    RangeQuery asked = query;
-    if (asked == null || reading || from.isEmpty() || call.hasEnded() || !call.isReady()) {
+    RangeQuery original = query;
+    if (original == null || reading || nextKey.isEmpty() || call.hasEnded() || !call.isReady()) {
       return;
     }
-    // KV-48: the chunk that reaches the limit sorts one more key than it returns.
-    boolean sortsOneMore = !asked.sort().isKeyOrder() && left <= chunkKeys;
-    RangeQuery chunk = chunk(asked, sortsOneMore ? left + 1 : Math.min(chunkKeys, left));
+    // As in etcd, the chunk that reaches the limit sorts one more key than it returns (KV-48).
+    boolean sortsOneMore = !original.sort().isKeyOrder() && remainingKeys <= chunkKeys;
+    RangeQuery chunk =
+        chunk(original, sortsOneMore ? remainingKeys + 1 : Math.min(chunkKeys, remainingKeys));
     KvStore store = operation.state.kv();
-    boolean counts = !begun;
+    boolean needsCount = !started;
     reading = true;
     try {
       call.permit()
           .readChunk(
-              maxBytes -> store.rangeChunk(chunk, maxBytes, counts), result -> send(asked, result));
+              maxBytes -> store.rangeChunk(chunk, maxBytes, needsCount),
+              result -> send(original, result));
     } catch (RuntimeException e) {
       CallErrors.thrown(call, operation.name(), e);
     }
   }
 
-  private void send(RangeQuery asked, RangeResult result) {
+  private void send(RangeQuery original, RangeResult result) {
     reading = false;
     FlowControl flowControl = call.permit().flowControl();
-    // Without memory the chunk is dropped, and read again after onReady.
+    // If no memory is available, the chunk is dropped and read again after onReady.
     if (flowControl.reserve(result.kvs().stream().mapToLong(kv -> kv.length).sum())) {
-      sendChunk(asked, result);
+      sendChunk(original, result);
       flowControl.releaseUnused();
       onReady();
     }
   }
 
-  private void sendChunk(RangeQuery asked, RangeResult result) {
-    if (!begun) {
-      begun = true;
-      // An older revision stays as asked, the current one is pinned (KV-57).
-      revision = asked.revision() > 0 ? asked.revision() : result.revision();
+  private void sendChunk(RangeQuery original, RangeResult result) {
+    if (!started) {
+      started = true;
+      // All chunks read the requested revision, or else the one that is current now (KV-57).
+      revision = original.revision() > 0 ? original.revision() : result.revision();
       headerRevision = result.revision();
       count = result.count();
     }
-    List<byte[]> kvs = ChunkOrder.sort(result.kvs(), asked, left);
+    List<byte[]> kvs = ChunkOrder.sort(result.kvs(), original, remainingKeys);
     boolean more = result.more() || kvs.size() < result.kvs().size();
-    left -= kvs.size();
-    boolean last = !more || left == 0 || kvs.isEmpty();
+    remainingKeys -= kvs.size();
+    boolean last = !more || remainingKeys == 0 || kvs.isEmpty();
     if (last) {
-      // KV-61
-      Access.requireCurrent(who, operation.state);
+      // The auth revision is checked once, at the end of the stream (KV-61).
+      Access.requireCurrent(principal, operation.state);
     }
     Replies.Range reply =
         last
@@ -170,21 +176,23 @@ final class RangeStreamHandler implements StreamHandler<RangeRequest>, ReadCallb
       call.complete();
       return;
     }
-    // etcd goes on after the last key in the sorted order, which repeats or skips keys.
-    from = KeyRanges.after(StoredKeyValue.key(result.kvs().getLast()));
-    adjust(reply.serializedSize());
+    // This continues in key order. etcd continues after the last key in sorted order, which repeats
+    // or skips keys.
+    nextKey = KeyRanges.after(StoredKeyValue.key(result.kvs().getLast()));
+    adjustChunkKeys(reply.serializedSize());
   }
 
-  private RangeQuery chunk(RangeQuery asked, long keys) {
-    return RangeQuery.of(from, asked.rangeEnd())
-        .withRevision(begun ? revision : asked.revision())
+  private RangeQuery chunk(RangeQuery original, long keys) {
+    return RangeQuery.of(nextKey, original.rangeEnd())
+        .withRevision(started ? revision : original.revision())
         .withLimit(keys)
-        .withKeysOnly(!ChunkOrder.needsValues(asked))
-        .withCountOnly(asked.countOnly());
+        .withKeysOnly(!ChunkOrder.needsValues(original))
+        .withCountOnly(original.countOnly());
   }
 
-  /// KV-60.
-  private void adjust(int bytes) {
+  /// Doubles or halves the number of keys per chunk, to keep a chunk near the maximum request size
+  /// (KV-60).
+  private void adjustChunkKeys(int bytes) {
     int target = operation.maxRequestBytes;
     if (bytes < target / 2) {
       chunkKeys = Math.min(chunkKeys * 2, Integer.MAX_VALUE);

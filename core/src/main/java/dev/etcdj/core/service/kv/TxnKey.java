@@ -6,7 +6,7 @@ import dev.etcdj.proto.etcdserverpb.TxnRequest;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// Finds the key that a transaction is mainly about.
+/// Finds the main key of a transaction.
 public final class TxnKey {
   private TxnKey() {}
 

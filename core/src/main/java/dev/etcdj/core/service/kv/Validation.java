@@ -13,12 +13,12 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 
-/// What a request must satisfy before anything is read or proposed. All checks throw
-/// [dev.etcdj.proto.status.EtcdException], the first violation wins.
+/// Validates KV requests before anything is read or proposed. Each check throws an
+/// [dev.etcdj.proto.status.EtcdException] for the first violation that it finds.
 final class Validation {
   private Validation() {}
 
-  /// KV-30, KV-31.
+  /// Requires a key and known sort options (KV-30, KV-31).
   static void range(RangeRequest request) {
     requireKey(request.getKey());
     if (request.getSortOrder() == RangeRequest.SortOrder.UNRECOGNIZED
@@ -27,7 +27,7 @@ final class Validation {
     }
   }
 
-  /// KV-55.
+  /// Validates like [#range], and also rejects custom sort orders and revision filters (KV-55).
   static void rangeStream(RangeRequest request) {
     range(request);
     boolean byKey = request.getSortTarget() == RangeRequest.SortTarget.KEY;
@@ -48,7 +48,7 @@ final class Validation {
     }
   }
 
-  /// KV-65.
+  /// Requires a key, and rejects a value or a lease that the request also says to ignore (KV-65).
   static void put(PutRequest request) {
     requireKey(request.getKey());
     if (request.getIgnoreValue() && !request.getValue().isEmpty()) {
@@ -59,7 +59,7 @@ final class Validation {
     }
   }
 
-  /// KV-72, KV-80.
+  /// Requires only a key (KV-72, KV-80).
   static void delete(DeleteRangeRequest request) {
     requireKey(request.getKey());
   }
@@ -70,11 +70,12 @@ final class Validation {
     }
   }
 
-  /// KV-76..80.
+  /// Checks the number of operations, then each operation, then duplicate keys (KV-76..80).
   ///
-  /// @param maxOps budget of the top level
+  /// @param maxOps the limit on operations at the top level. A nested transaction gets what its
+  ///     parent leaves unused
   static void txn(TxnRequest request, int maxOps) {
-    level(request, maxOps);
+    checkLevel(request, maxOps);
     if (request.getSuccessCount() > 0) {
       var _ = new Branch(request.getSuccessList());
     }
@@ -83,7 +84,7 @@ final class Validation {
     }
   }
 
-  private static void level(TxnRequest request, int budget) {
+  private static void checkLevel(TxnRequest request, int budget) {
     int ops =
         Math.max(
             request.getCompareCount(),
@@ -94,25 +95,25 @@ final class Validation {
     for (Compare compare : request.getCompareList()) {
       requireKey(compare.getKey());
     }
-    ops(request.getSuccessList(), budget - ops);
-    ops(request.getFailureList(), budget - ops);
+    checkOps(request.getSuccessList(), budget - ops);
+    checkOps(request.getFailureList(), budget - ops);
   }
 
-  private static void ops(List<RequestOp> ops, int nestedBudget) {
+  private static void checkOps(List<RequestOp> ops, int nestedBudget) {
     for (RequestOp op : ops) {
       switch (op.getRequestCase()) {
         case REQUEST_RANGE -> range(op.getRequestRange());
         case REQUEST_PUT -> put(op.getRequestPut());
         case REQUEST_DELETE_RANGE -> delete(op.getRequestDeleteRange());
-        case REQUEST_TXN -> level(op.getRequestTxn(), nestedBudget);
+        case REQUEST_TXN -> checkLevel(op.getRequestTxn(), nestedBudget);
         case REQUEST_NOT_SET -> throw RpcError.KEY_NOT_FOUND.exception();
       }
     }
   }
 
-  /// What one branch puts and deletes, children included; making one checks the rule that no key
-  /// is put twice or both put and deleted (KV-76). A child's two branches never both run, so they
-  /// are not held against each other.
+  /// The keys that one branch puts and deletes, including those of nested transactions. The
+  /// constructor throws if a key is put twice, or both put and deleted (KV-76). Only one branch of
+  /// a nested transaction runs, so its two branches do not conflict with each other.
   private static final class Branch {
     private final Set<ByteString> puts = new HashSet<>();
     private final KeyRanges deletes = new KeyRanges();
@@ -129,32 +130,32 @@ final class Validation {
       if (nested) {
         for (RequestOp op : ops) {
           if (op.hasRequestTxn()) {
-            child(op.getRequestTxn());
+            addNested(op.getRequestTxn());
           }
         }
       }
       for (RequestOp op : ops) {
         if (op.hasRequestPut()) {
-          put(op.getRequestPut().getKey(), true);
+          addPut(op.getRequestPut().getKey(), true);
         }
       }
     }
 
-    private void child(TxnRequest txn) {
+    private void addNested(TxnRequest txn) {
       Branch success = new Branch(txn.getSuccessList());
       Branch failure = new Branch(txn.getFailureList());
       for (ByteString key : success.puts) {
-        put(key, true);
+        addPut(key, true);
       }
       for (ByteString key : failure.puts) {
-        put(key, !success.puts.contains(key));
+        addPut(key, !success.puts.contains(key));
       }
       deletes.addAll(success.deletes);
       deletes.addAll(failure.deletes);
     }
 
-    private void put(ByteString key, boolean once) {
-      if ((!puts.add(key) && once) || deletes.contain(key)) {
+    private void addPut(ByteString key, boolean mustBeUnique) {
+      if ((!puts.add(key) && mustBeUnique) || deletes.contain(key)) {
         throw RpcError.DUPLICATE_KEY.exception();
       }
     }

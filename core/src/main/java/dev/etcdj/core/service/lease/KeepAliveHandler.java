@@ -18,31 +18,33 @@ import java.util.ArrayDeque;
 import java.util.List;
 import java.util.Queue;
 
-/// One `LeaseKeepAlive` stream. It renews many leases at a time, so that none expires behind
-/// another's round trip, and sends responses and errors in request order (LEASE-40).
+/// Serves one `LeaseKeepAlive` stream. It renews many leases concurrently, so that no lease expires
+/// while it waits for another lease's round trip to the leader. It sends responses and errors in
+/// request order (LEASE-40).
 ///
-/// A client counts a TTL from the response, which therefore states the time that is left. A renewal
-/// that has waited half a second for its turn, or has no time left, is repeated once.
+/// A client counts the TTL from the arrival of the response, so the response states the remaining
+/// time. A renewal is repeated once if its response has waited half a second behind earlier ones,
+/// or if no time remains.
 ///
-/// It reads no further request while [#MAX_PENDING] are unanswered, while the pool has no memory
-/// for one, or while the client does not read.
+/// The handler reads no further request while [#MAX_PENDING] are pending, while its permit has no
+/// memory for another, or while the client does not read.
 final class KeepAliveHandler implements StreamHandler<LeaseKeepAliveRequest> {
   static final int MAX_PENDING = 1_024;
 
-  /// The heap of one keepalive on its way to the leader. The stream's first one is not counted.
+  /// The heap that one pending keepalive uses. The stream's first one is not counted.
   private static final int PENDING_BYTES = 384;
 
-  /// A stream with more unanswered keepalives has a backlog, which must not delay other streams.
-  private static final int FEW_PENDING = 16;
+  /// A stream with more pending keepalives has a backlog, which must not delay other streams.
+  private static final int BACKLOG_THRESHOLD = 16;
 
-  private static final long HELD_NANOS = 500_000_000L;
+  private static final long STALE_AFTER_NANOS = 500_000_000L;
 
   private final LeaseOperations.KeepAlive operation;
   private final StreamCall call;
   private final Access access;
   private final Queue<Pending> pending = new ArrayDeque<>(2);
 
-  private int heldBytes;
+  private int acquiredBytes;
   private boolean requested;
 
   /// Whether the client has closed its side or a keepalive has failed.
@@ -82,25 +84,25 @@ final class KeepAliveHandler implements StreamHandler<LeaseKeepAliveRequest> {
     if (requested || draining || pending.size() >= MAX_PENDING || !call.isReady()) {
       return;
     }
-    if (heldBytes < pending.size() * PENDING_BYTES) {
+    if (acquiredBytes < pending.size() * PENDING_BYTES) {
       if (!call.permit().tryAcquire(PENDING_BYTES)) {
         return;
       }
-      heldBytes += PENDING_BYTES;
+      acquiredBytes += PENDING_BYTES;
     }
     requested = true;
     call.request(1);
   }
 
-  /// Sends the outcomes that no earlier request holds up.
+  /// Sends the outcomes in request order, up to the first keepalive that is still waiting.
   private void respond() {
     while (!call.hasEnded() && !pending.isEmpty() && sendFirst()) {}
     if (call.hasEnded()) {
       return;
     }
-    int surplus = heldBytes - pending.size() * PENDING_BYTES;
+    int surplus = acquiredBytes - pending.size() * PENDING_BYTES;
     if (surplus > 0) {
-      heldBytes -= surplus;
+      acquiredBytes -= surplus;
       call.permit().release(surplus);
     }
     if (draining && pending.isEmpty()) {
@@ -115,7 +117,7 @@ final class KeepAliveHandler implements StreamHandler<LeaseKeepAliveRequest> {
     Pending first = pending.element();
     long now = operation.timers.nanoTime();
     if (first.isStale(now)) {
-      // The renewals behind it have waited too, and can share its round trip.
+      // The later renewals have waited too, and can share the round trip of this one.
       List<Pending> stale = pending.stream().filter(each -> each.isStale(now)).toList();
       stale.forEach(Pending::discardRenewal);
       call.loop().enqueue(() -> stale.forEach(Pending::renew));
@@ -128,8 +130,8 @@ final class KeepAliveHandler implements StreamHandler<LeaseKeepAliveRequest> {
       case State.Renewed(Renewal renewal) when secondsLeft(renewal, now) < 1 ->
           call.fail(RpcError.TIMEOUT.exception());
       case State.Renewed(Renewal renewal) -> pending.remove().send(secondsLeft(renewal, now));
-      case State.Unknown() -> pending.remove().send(0);
-      case State.Failed(EtcdException why) -> call.fail(why);
+      case State.LeaseNotFound() -> pending.remove().send(0);
+      case State.Failed(EtcdException error) -> call.fail(error);
     }
     return true;
   }
@@ -144,17 +146,18 @@ final class KeepAliveHandler implements StreamHandler<LeaseKeepAliveRequest> {
 
     record Renewed(Renewal renewal) implements State {}
 
-    record Unknown() implements State {}
+    record LeaseNotFound() implements State {}
 
-    record Failed(EtcdException why) implements State {}
+    record Failed(EtcdException error) implements State {}
   }
 
-  /// A keepalive without a response. Its callbacks come on any thread, and go to the event loop.
+  /// A keepalive whose response has not been sent. Its callbacks are called on any thread, and
+  /// continue on the event loop.
   private final class Pending implements ReadCallback {
     private final LeaseKeepAliveRequest request;
     private byte[] header = {};
     private State state = new State.Waiting();
-    private long settledNanos;
+    private long completedNanos;
     private boolean repeated;
 
     Pending(LeaseKeepAliveRequest request) {
@@ -163,23 +166,24 @@ final class KeepAliveHandler implements StreamHandler<LeaseKeepAliveRequest> {
 
     void renew() {
       if (!call.hasEnded() && isPermitted()) {
-        // Before the renewal: no client sees a lease renewed at a revision at which it was gone
-        // already (LEASE-44).
+        // The header is built before the renewal, so that no client sees a lease renewed at a
+        // revision at which it was already revoked (LEASE-44).
         header = operation.headers.encode(operation.state.kv().revision());
-        boolean inBacklog = pending.size() > FEW_PENDING && pending.peek() != this;
+        boolean inBacklog = pending.size() > BACKLOG_THRESHOLD && pending.peek() != this;
         operation.renewals.keepAlive(request.getID(), inBacklog, this::received);
       }
     }
 
-    /// Unlike [Access#permits], this lets a refusal wait for the earlier responses.
+    /// Authorizes the request. Unlike [Access#permits], it does not end the call at
+    /// once, because the error must follow the responses to earlier requests.
     private boolean isPermitted() {
       EtcdException refusal;
       try {
-        AuthInfo who = access.authenticate(call, this);
-        if (who == null) {
+        AuthInfo principal = access.authenticate(call, this);
+        if (principal == null) {
           return false;
         }
-        refusal = access.refusal(who, operation, request);
+        refusal = access.refusal(principal, operation, request);
       } catch (EtcdException e) {
         refusal = e;
       }
@@ -189,42 +193,42 @@ final class KeepAliveHandler implements StreamHandler<LeaseKeepAliveRequest> {
       return refusal == null;
     }
 
-    /// The caller can be authenticated now.
+    /// Tries again, because the entry that created the caller's token has been applied.
     @Override
     public void ready() {
       call.loop().execute(this::renew);
     }
 
     @Override
-    public void failed(EtcdException why) {
-      settle(new State.Failed(why));
+    public void failed(EtcdException error) {
+      complete(new State.Failed(error));
     }
 
     private void received(LeaseOutcome<Renewal> outcome) {
-      settle(
+      complete(
           switch (outcome) {
             case Found(Renewal renewal) -> new State.Renewed(renewal);
-            case NotFound() -> new State.Unknown();
-            case Unavailable(RpcError why) -> new State.Failed(why.exception());
+            case NotFound() -> new State.LeaseNotFound();
+            case Unavailable(RpcError error) -> new State.Failed(error.exception());
           });
     }
 
-    private void settle(State outcome) {
+    private void complete(State outcome) {
       call.loop()
           .execute(
               () -> {
                 state = outcome;
-                settledNanos = operation.timers.nanoTime();
+                completedNanos = operation.timers.nanoTime();
                 draining |= outcome instanceof State.Failed;
                 respond();
               });
     }
 
     boolean isStale(long now) {
-      // A slow round trip alone is no reason, because the next would be as slow.
+      // A slow round trip alone does not make it stale, because a repeat would be just as slow.
       return state instanceof State.Renewed(Renewal renewal)
           && !repeated
-          && (now - settledNanos >= HELD_NANOS || secondsLeft(renewal, now) < 1);
+          && (now - completedNanos >= STALE_AFTER_NANOS || secondsLeft(renewal, now) < 1);
     }
 
     void discardRenewal() {

@@ -41,7 +41,7 @@ import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.proto.status.RpcError;
 import java.util.List;
 
-/// `etcdserverpb.Lease`.
+/// The RPCs of the service `etcdserverpb.Lease`.
 public final class LeaseOperations {
   private LeaseOperations() {}
 
@@ -80,7 +80,7 @@ public final class LeaseOperations {
     @Override
     protected byte[] body(UnaryCall<LeaseGrantRequest> call) {
       LeaseGrantRequest request = call.request();
-      // A request id without its top bit is positive and nobody else's (LEASE-11).
+      // A request ID with its top bit cleared is positive and unique in the cluster (LEASE-11).
       long id = request.getID() != 0 ? request.getID() : ids.next() & Long.MAX_VALUE;
       return LeaseGrants.decide(id, request.getTTL(), state.leases().minTtlSeconds()).toByteArray();
     }
@@ -116,7 +116,7 @@ public final class LeaseOperations {
           List.of(Permission.ANY_USER, new Permission.WriteLease(request.getID())));
     }
 
-    /// Apply asks for the keys.
+    /// The apply loop checks the permission for the lease's keys.
     @Override
     public Permission permissionToBegin(LeaseRevokeRequest request) {
       return Permission.ANY_USER;
@@ -129,10 +129,10 @@ public final class LeaseOperations {
     }
   }
 
-  /// Asked of the leader, which alone knows when a lease ends.
+  /// Queries the leader, because only the leader knows when a lease expires.
   public static final class TimeToLive extends UnaryOperation<LeaseTimeToLiveRequest> {
-    /// LEASE-63
-    private static final Lessor.TimeToLive UNKNOWN =
+    /// An unknown lease gets a successful response with a TTL of -1 (LEASE-63).
+    private static final Lessor.TimeToLive NOT_FOUND =
         new Lessor.TimeToLive(false, false, 0, -1, List.of());
 
     private final ReplicatedState state;
@@ -164,34 +164,35 @@ public final class LeaseOperations {
 
     @Override
     protected void read(UnaryCall<LeaseTimeToLiveRequest> call) {
-      AuthInfo who = call.principal();
+      AuthInfo principal = call.principal();
       LeaseTimeToLiveRequest request = call.request();
       renewals.timeToLive(
           request.getID(),
           request.getKeys(),
-          outcome -> call.loop().execute(() -> received(call, who, outcome)));
+          outcome -> call.loop().execute(() -> received(call, principal, outcome)));
     }
 
     private void received(
         UnaryCall<LeaseTimeToLiveRequest> call,
-        AuthInfo who,
+        AuthInfo principal,
         LeaseOutcome<Lessor.TimeToLive> outcome) {
       switch (outcome) {
-        case Found(Lessor.TimeToLive lease) -> answer(call, who, lease);
-        case NotFound() -> answer(call, who, UNKNOWN);
-        case Unavailable(RpcError why) -> call.fail(why.exception());
+        case Found(Lessor.TimeToLive lease) -> respond(call, principal, lease);
+        case NotFound() -> respond(call, principal, NOT_FOUND);
+        case Unavailable(RpcError error) -> call.fail(error.exception());
       }
     }
 
-    /// Keys may have come to the lease meanwhile, and users have changed (LEASE-60). Without keys,
-    /// who was recognised longer ago is answered too.
-    private void answer(
-        UnaryCall<LeaseTimeToLiveRequest> call, AuthInfo who, Lessor.TimeToLive found) {
+    /// Checks the permission again before it responds, because keys may have been attached and
+    /// users may have changed during the query (LEASE-60). If the request does not ask for the
+    /// keys, a stale auth revision is accepted.
+    private void respond(
+        UnaryCall<LeaseTimeToLiveRequest> call, AuthInfo principal, Lessor.TimeToLive found) {
       EtcdException refusal =
           state
               .auth()
               .current()
-              .refusal(who, permission(call.request()), new FoundKeys(found.keys()));
+              .refusal(principal, permission(call.request()), new FoundKeys(found.keys()));
       if (refusal != null) {
         call.fail(refusal);
         return;
@@ -207,7 +208,8 @@ public final class LeaseOperations {
     }
   }
 
-  /// The keys that an answer would tell, whatever has become of them since.
+  /// Presents the keys of a response to the permission check, even if the lease's keys have changed
+  /// since.
   private record FoundKeys(List<ByteString> found) implements LeaseKeys {
     @Override
     public List<ByteString> keys(long lease) {

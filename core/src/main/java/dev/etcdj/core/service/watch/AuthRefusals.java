@@ -3,12 +3,12 @@ package dev.etcdj.core.service.watch;
 import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.proto.status.RpcError;
 
-/// How a watcher is told that its caller may not watch: with the whole of the error that another
-/// call would get (WATCH-13).
+/// Converts auth errors to the `cancel_reason` of a watcher that is refused. The reason is the full
+/// gRPC error string that a unary call would get (WATCH-13).
 final class AuthRefusals {
   private AuthRefusals() {}
 
-  /// Whether `error` says something about the caller.
+  /// Whether `error` concerns the caller's credentials or permissions.
   static boolean isRefusal(EtcdException error) {
     return switch (error.code()) {
       case UNAUTHENTICATED, PERMISSION_DENIED, INVALID_ARGUMENT, FAILED_PRECONDITION -> true;
@@ -16,8 +16,8 @@ final class AuthRefusals {
     };
   }
 
-  /// As Go's gRPC library puts an error into words. What is not of the four that clients know is
-  /// told as "permission denied".
+  /// Formats `error` as grpc-go does. Clients know only four auth errors here, so any other error
+  /// is reported as "permission denied".
   static String reason(EtcdException error) {
     String text = error.text();
     if (text.equals(RpcError.INVALID_AUTH_TOKEN.text())) {

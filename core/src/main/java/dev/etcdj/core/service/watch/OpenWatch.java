@@ -4,8 +4,8 @@ import dev.etcdj.core.pipeline.StreamLifecycle;
 import dev.etcdj.core.pipeline.WatchFlowControl;
 import dev.etcdj.mvcc.watch.WatchStream;
 
-/// An open watch stream, as a report sees it. Any thread may ask, and gets values that may be
-/// slightly old.
+/// The statistics of an open watch stream, for reports. Any thread may read them, and gets values
+/// that may be slightly stale.
 public final class OpenWatch {
   private final StreamLifecycle<?> call;
   private final WatchFlowControl flowControl;
@@ -13,7 +13,7 @@ public final class OpenWatch {
   private final String certificateUser;
   private final long openedNanos;
 
-  /// Runs on the call's loop, before its first request.
+  /// Runs on the call's event loop, before its first request.
   OpenWatch(StreamLifecycle<?> call, WatchFlowControl flowControl) {
     this.call = call;
     this.flowControl = flowControl;
@@ -22,23 +22,23 @@ public final class OpenWatch {
     this.openedNanos = call.pipeline.observer().nanos();
   }
 
-  /// Call only those of its methods that any thread may call.
+  /// The underlying stream. Call only its thread-safe methods.
   public WatchStream stream() {
     return flowControl.stream();
   }
 
-  /// See [CallLifecycle#address].
+  /// See [StreamLifecycle#address].
   public String address() {
     return address;
   }
 
-  /// See [CallLifecycle#user].
+  /// See [StreamLifecycle#user].
   public String user() {
     String user = call.authenticatedUser();
     return user.isEmpty() ? certificateUser : user;
   }
 
-  /// A reading of [RequestObserver#nanos].
+  /// The time at which the stream was opened, on the member's monotonic clock.
   public long openedNanos() {
     return openedNanos;
   }
@@ -47,7 +47,7 @@ public final class OpenWatch {
     return call.sentBytes();
   }
 
-  /// For how long the client has had no room for a message; 0 if it has.
+  /// How long the client has been unable to take a message; 0 if it can take one.
   public long stalledNanos() {
     return flowControl.stalledNanos();
   }

@@ -19,17 +19,18 @@ import dev.etcdj.proto.wire.WireMessage;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
-/// One `Watch` stream. It takes messages from its [WatchStream] in turns, and a turn begins only
-/// when the client has room. So a client that does not read holds the messages of one turn, which
-/// its permit bounds. Requests are taken one by one, and not while their responses wait.
+/// Serves one `Watch` stream. It sends the messages of its [WatchStream] in rounds, and a round
+/// begins only when the transport's send queue has capacity. So a client that does not read holds
+/// at most one round of messages, which its permit bounds. The handler takes requests one at a
+/// time, and pauses while too many of their responses are queued.
 final class WatchHandler
     implements StreamHandler<WatchRequest>, StreamCall.MessageSource, ReadCallback, Runnable {
-  /// What every stream may queue while memory is short, beside one message.
+  /// The bytes that every stream may queue even while memory is short, in addition to one message.
   private static final int QUEUED_BYTES = 8 << 10;
 
-  /// Fifty events of 20 KB. A turn begins only when the last one is sent, so on a busy machine the
-  /// size of a turn limits how fast a stream catches up.
-  private static final int MAX_TURN_BYTES = 1 << 20;
+  /// The maximum size of a round, enough for fifty events of 20 KB. A round begins only after the
+  /// previous one was sent, so on a busy machine this size limits how fast a stream catches up.
+  private static final int MAX_ROUND_BYTES = 1 << 20;
 
   private final WatchOperations.Watch operation;
   private final StreamCall call;
@@ -38,23 +39,23 @@ final class WatchHandler
   private final WatchFlowControl flowControl;
   private final ProgressAfterReads.StreamProgress progress;
 
-  // Several wake-ups before the loop gets to send are one.
-  private final AtomicBoolean woken = new AtomicBoolean();
-  private final Runnable backgroundTurn = this::backgroundTurn;
+  // Coalesces the wake-ups that arrive before the event loop runs this handler.
+  private final AtomicBoolean wakeupPending = new AtomicBoolean();
+  private final Runnable backgroundRound = this::backgroundRound;
   private boolean backgroundQueued;
 
-  /// Bytes of all messages that were taken from the stream.
+  /// The total size of the messages that were polled from the stream.
   private long polledBytes;
 
   private boolean wantsRequest;
 
-  /// What the present round of sending has sent, and how many events.
-  private WatchTimes.@Nullable Kind sent;
+  /// The kind of messages that the current round has sent; null if it has sent none.
+  private WatchTimes.@Nullable Kind roundKind;
 
-  private int events;
+  private int roundEvents;
 
-  /// A request whose caller cannot be recognised yet.
-  private @Nullable WatchRequest held;
+  /// The request that is being served. It stays set while its authentication waits for an entry.
+  private @Nullable WatchRequest pendingRequest;
 
   WatchHandler(WatchOperations.Watch operation, StreamCall call, Access access) {
 
@@ -69,32 +70,35 @@ final class WatchHandler
     call.request(1);
   }
 
-  /// The hub has something, or the client has room. Any thread.
+  /// Queues [#run] on the event loop. The hub calls this from any thread when the stream may have
+  /// messages, and [#onReady] calls it when the transport has capacity again.
   private void wake() {
-    if (woken.compareAndSet(false, true)) {
+    if (wakeupPending.compareAndSet(false, true)) {
       flowControl.onEvents();
       call.loop().enqueue(this);
     }
   }
 
+  /// Sends after a wake-up. A stream with unsynced watchers sends in a background task, so that its
+  /// history does not delay short calls.
   @Override
   public void run() {
-    woken.set(false);
+    wakeupPending.set(false);
     if (stream.isBehind()) {
-      queueBackgroundTurn();
+      queueBackgroundRound();
     } else {
       sendAll();
     }
   }
 
-  private void queueBackgroundTurn() {
+  private void queueBackgroundRound() {
     if (!backgroundQueued) {
       backgroundQueued = true;
-      call.permit().enqueueBackground(backgroundTurn);
+      call.permit().enqueueBackground(backgroundRound);
     }
   }
 
-  private void backgroundTurn() {
+  private void backgroundRound() {
     backgroundQueued = false;
     if (call.isReady()) {
       sendAll();
@@ -107,7 +111,7 @@ final class WatchHandler
 
   @Override
   public void onRequest(WatchRequest request) {
-    held = request;
+    pendingRequest = request;
     serve(request);
   }
 
@@ -120,31 +124,33 @@ final class WatchHandler
       }
       case CANCEL_REQUEST -> stream.cancel(request.getCancelRequest().getWatchId());
       case PROGRESS_REQUEST -> progress.request();
-      // WATCH-1
+      // An empty or unknown request is ignored (WATCH-1).
       case REQUESTUNION_NOT_SET -> {}
     }
-    answered();
+    finishRequest();
   }
 
-  private void answered() {
-    held = null;
+  private void finishRequest() {
+    pendingRequest = null;
     wantsRequest = true;
     sendAll();
   }
 
-  /// Makes a watcher, or says why not: a refusal ends no stream (WATCH-13).
+  /// Creates a watcher, or queues a response with the reason for refusing it. A refusal does not
+  /// end the stream (WATCH-13).
   ///
-  /// @return false when the caller cannot be recognised yet
+  /// @return false if the authentication has to wait; [#ready] or [#failed] is called later
   private boolean create(WatchRequest request) {
     WatchCreateRequest create = request.getCreateRequest();
     try {
-      // Before the permission comes the revision (WATCH-10), which the stream looks at.
+      // The error for a negative revision precedes a permission error (WATCH-10), and stream.create
+      // reports it.
       if (create.getStartRevision() >= 0) {
-        AuthInfo who = access.authenticate(call, this);
-        if (who == null) {
+        AuthInfo principal = access.authenticate(call, this);
+        if (principal == null) {
           return false;
         }
-        EtcdException refusal = access.refusal(who, operation, request);
+        EtcdException refusal = access.refusal(principal, operation, request);
         if (refusal != null) {
           throw refusal;
         }
@@ -157,31 +163,33 @@ final class WatchHandler
     return true;
   }
 
-  /// The caller of the held request can be recognised now.
+  /// Serves the pending request again, because the entry that created its token has been applied.
+  /// Called on any thread.
   @Override
   public void ready() {
     call.loop()
         .execute(
             () -> {
-              if (held != null && !call.hasEnded()) {
-                serve(held);
+              if (pendingRequest != null && !call.hasEnded()) {
+                serve(pendingRequest);
               }
             });
   }
 
-  /// The caller of the held request is nobody, or nobody can say.
+  /// Called on any thread if the pending request could not be authenticated. An auth error refuses
+  /// only that watcher. Any other error, such as a timeout, ends the stream.
   @Override
-  public void failed(EtcdException why) {
-    if (!AuthRefusals.isRefusal(why)) {
-      call.failed(why);
+  public void failed(EtcdException error) {
+    if (!AuthRefusals.isRefusal(error)) {
+      call.failed(error);
       return;
     }
     call.loop()
         .execute(
             () -> {
-              if (held != null && !call.hasEnded()) {
-                stream.refuse(AuthRefusals.reason(why));
-                answered();
+              if (pendingRequest != null && !call.hasEnded()) {
+                stream.refuse(AuthRefusals.reason(error));
+                finishRequest();
               }
             });
   }
@@ -200,44 +208,45 @@ final class WatchHandler
         request.getFiltersList().contains(WatchCreateRequest.FilterType.NODELETE));
   }
 
-  /// The client's half-close ends nothing (WATCH-3).
+  /// The stream stays open after the client's half-close (WATCH-3).
   @Override
   public void onHalfClose() {}
 
   // ---- responses --------------------------------------------------------------------------------
 
-  /// Called in the middle of a flush, which would not end while each stream that got room filled
-  /// it at once: waits for its turn instead.
+  /// Queues a round instead of sending it. The transport calls this in the middle of a flush, which
+  /// would never end if each stream refilled its send queue at once.
   @Override
   public void onReady() {
     flowControl.onReady();
     if (stream.isBehind()) {
-      // Through wake(), the turn would miss the next slice and wait for one more poll.
-      queueBackgroundTurn();
+      // Through wake(), the round would miss the next time slice for background tasks and wait for
+      // one more poll of the sockets.
+      queueBackgroundRound();
     } else {
       wake();
     }
   }
 
-  /// Sends one turn of messages if the client has room.
+  /// Sends one round of messages if the transport has capacity, and asks for the next request.
   private void sendAll() {
     if (call.hasEnded()) {
       return;
     }
     call.open();
     if (!call.isReady()) {
-      queueBackgroundTurn();
+      queueBackgroundRound();
       return;
     }
-    long began = operation.watchTimes.begin();
-    boolean more = sendTurn();
-    if (sent != null) {
-      operation.watchTimes.sent(began, sent, events);
-      sent = null;
-      events = 0;
+    long startNanos = operation.watchTimes.begin();
+    boolean more = sendRound();
+    if (roundKind != null) {
+      operation.watchTimes.sent(startNanos, roundKind, roundEvents);
+      roundKind = null;
+      roundEvents = 0;
     }
     if (more) {
-      queueBackgroundTurn();
+      queueBackgroundRound();
     }
     // A stream that always has more to send must still take requests.
     if (wantsRequest && stream.acceptsControl()) {
@@ -248,20 +257,20 @@ final class WatchHandler
 
   /// Fills the transport's send queue, and then adds as much as flow control allows in one batch.
   ///
-  /// @return whether there may be more. If not, the stream wakes this handler when there is
-  private boolean sendTurn() {
+  /// @return whether the stream may have more messages. If not, it calls [#wake] when it has
+  private boolean sendRound() {
     flowControl.onReady();
-    long begin = polledBytes;
+    long startBytes = polledBytes;
     boolean more;
     do {
       more = call.sendNext(this);
-    } while (more && call.isReady() && polledBytes - begin < MAX_TURN_BYTES);
+    } while (more && call.isReady() && polledBytes - startBytes < MAX_ROUND_BYTES);
     long fullAt = polledBytes;
-    long allowed = more ? Math.min(flowControl.maxBatchBytes(), MAX_TURN_BYTES) : 0;
-    while (more && polledBytes - begin < allowed && !call.hasEnded()) {
+    long allowed = more ? Math.min(flowControl.maxBatchBytes(), MAX_ROUND_BYTES) : 0;
+    while (more && polledBytes - startBytes < allowed && !call.hasEnded()) {
       more = call.sendNext(this);
     }
-    flowControl.onSent(polledBytes - begin, Math.min(polledBytes - fullAt, allowed));
+    flowControl.onSent(polledBytes - startBytes, Math.min(polledBytes - fullAt, allowed));
     return more;
   }
 
@@ -284,25 +293,26 @@ final class WatchHandler
 
   private void count(WatchMessage message) {
     if (message.eventCount() > 0) {
-      events += message.eventCount();
-      sent = WatchTimes.Kind.EVENTS;
-    } else if (events == 0) {
-      sent =
+      roundEvents += message.eventCount();
+      roundKind = WatchTimes.Kind.EVENTS;
+    } else if (roundEvents == 0) {
+      roundKind =
           message instanceof WatchMessage.Progress
               ? WatchTimes.Kind.PROGRESS
               : WatchTimes.Kind.CONTROL;
     }
   }
 
-  /// Messages of the past are long, and sent one at a time.
+  /// Messages with events from history are large, so they are written one at a time.
   @Override
   public boolean mayFollow() {
     return !stream.isBehind();
   }
 
-  /// A client resumes after the last revision that it was told. For a quiet key that one may be
-  /// compacted, which would end the watch. Only watchers with `progress_notify` are told, because
-  /// other clients expect events in every response.
+  /// Sends a last progress notification. A client resumes after the last revision that it received.
+  /// For a key that rarely changes, that revision may be compacted, which would end the watch. Only
+  /// watchers with `progress_notify` are notified, because other clients expect events in every
+  /// response.
   @Override
   public void beforeMove() {
     stream.notifyProgress();

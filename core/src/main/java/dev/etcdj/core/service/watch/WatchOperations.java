@@ -18,12 +18,12 @@ import dev.etcdj.proto.etcdserverpb.WatchRequest;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
-/// `etcdserverpb.Watch`.
+/// The RPC of the service `etcdserverpb.Watch`.
 public final class WatchOperations {
   private WatchOperations() {}
 
   public static final class Watch extends StreamOperation<WatchRequest> {
-    private static final ByteString LEAST_KEY = ByteString.copyFrom(new byte[1]);
+    private static final ByteString SMALLEST_KEY = ByteString.copyFrom(new byte[1]);
 
     final WatchHub watches;
     final ResponseHeaders headers;
@@ -47,13 +47,14 @@ public final class WatchOperations {
       this.watchTimes = watchTimes;
     }
 
-    /// An empty key stands for the least key (WATCH-10).
+    /// Returns the key to watch. An empty key means the smallest key, a single zero byte
+    /// (WATCH-10).
     static ByteString key(WatchCreateRequest request) {
-      return request.getKey().isEmpty() ? LEAST_KEY : request.getKey();
+      return request.getKey().isEmpty() ? SMALLEST_KEY : request.getKey();
     }
 
-    /// Of each request: to watch is to read (AUTH-75). The range counts as it was sent, so that a
-    /// lone zero byte as its end asks for all that follows (WATCH-14).
+    /// Creating a watcher requires read permission (AUTH-75). The range is checked as it was sent,
+    /// so a range end of a single zero byte requires permission for all following keys (WATCH-14).
     @Override
     public Permission permission(WatchRequest request) {
       if (!request.hasCreateRequest()) {
@@ -63,7 +64,7 @@ public final class WatchOperations {
       return new Permission.Read(key(create), create.getRangeEnd());
     }
 
-    /// Lists a stream for reports until it is closed.
+    /// Registers a stream for reports until it is closed.
     void opened(StreamCall call, WatchFlowControl flowControl) {
       if (call instanceof StreamLifecycle<?> lifecycle) {
         OpenWatch watch = new OpenWatch(lifecycle, flowControl);
