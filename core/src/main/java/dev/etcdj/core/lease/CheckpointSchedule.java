@@ -11,23 +11,24 @@ import java.util.SequencedSet;
 import java.util.Set;
 import java.util.TreeSet;
 
-/// Decides when a lease's remaining time goes into the log (LEASE-81), and how much of it a new
-/// leader gives the lease (LEASE-75). Guarded by the [Lessor].
+/// Decides when a lease's remaining time is written to the log (LEASE-81), and how much time a new
+/// leader gives the lease (LEASE-75). Guarded by the lock of the [Lessor].
 ///
-/// The first checkpoint is due when a keepalive at half of the TTL has failed to come, or after
-/// the longest interval if this leader has never renewed the lease. Further ones follow at each
-/// tenth of the TTL, until a renewal resets the checkpoint to 0 (LEASE-54).
+/// The first checkpoint is due when no keepalive has arrived for a little more than half of the
+/// TTL. If this leader has never renewed the lease, it is due after the maximum interval at the
+/// latest. Further checkpoints follow every tenth of the TTL, until a renewal resets the checkpoint
+/// to 0 (LEASE-54).
 ///
-/// Invariant: no renewal is acknowledged while the log holds a checkpoint of the lease, or may yet
-/// get one.
+/// Invariant: no renewal is acknowledged while the lease has a checkpoint in the log, or while a
+/// proposed checkpoint may still be applied.
 final class CheckpointSchedule {
   private static final long SECOND = 1_000_000_000L;
 
   private final long maxIntervalNanos;
   private final long electionNanos;
 
-  /// The longest time without a leader that is a failover and not an outage. It is also the time
-  /// that a keepalive gets to reach the new leader.
+  /// A period without a leader counts as a failover up to this length, and as an outage beyond it.
+  /// This is also the time that a keepalive gets to reach the new leader.
   private final long failoverNanos;
 
   private final NavigableSet<LeaseDeadline> byDueTime =
@@ -40,14 +41,14 @@ final class CheckpointSchedule {
   /// The leases whose checkpoint must be reset. They go first, because keepalives wait for them.
   private final SequencedSet<LeaseDeadline> resets = new LinkedHashSet<>();
 
-  /// The IDs in entries that may still be applied. A proposal that has timed out is among them
-  /// until a later one is applied.
-  private final Set<Long> unsettled = new HashSet<>();
+  /// The lease IDs in proposed entries that may still be applied. The IDs of a proposal that has
+  /// timed out stay here until a later proposal is applied.
+  private final Set<Long> inFlightIds = new HashSet<>();
 
   private boolean shortLeases;
 
-  /// @param maxIntervalNanos the longest time between two checkpoints of a lease. A lease with a
-  ///     TTL up to this is short. [Long#MAX_VALUE] turns checkpoints off
+  /// @param maxIntervalNanos the maximum interval between two checkpoints of a lease. A lease with
+  ///     a TTL up to this value is called short. [Long#MAX_VALUE] turns checkpoints off
   CheckpointSchedule(long maxIntervalNanos, long electionNanos) {
     this.maxIntervalNanos = maxIntervalNanos;
     this.electionNanos = electionNanos;
@@ -56,9 +57,9 @@ final class CheckpointSchedule {
 
   /// Turns checkpoints of short leases on, or turns them off and resets the existing ones.
   void includeShortLeases(boolean include) {
-    boolean ends = shortLeases && !include;
+    boolean turnedOff = shortLeases && !include;
     shortLeases = include && maxIntervalNanos != Long.MAX_VALUE;
-    if (ends) {
+    if (turnedOff) {
       byDueTime.stream()
           .filter(deadline -> !includes(deadline.lease) && mayHaveCheckpoint(deadline))
           .forEach(resets::add);
@@ -73,8 +74,9 @@ final class CheckpointSchedule {
     return lease.ttlSeconds() * SECOND <= maxIntervalNanos;
   }
 
-  /// Half of the TTL and a margin. etcd's clients renew at a third, and many others at half.
-  private static long silenceNanos(LeaseRecord lease) {
+  /// The time after which a keepalive counts as missed: half of the TTL plus a margin. etcd's
+  /// clients renew after a third of the TTL, and many other clients after half.
+  private static long missedKeepAliveNanos(LeaseRecord lease) {
     long ttl = lease.ttlSeconds() * SECOND;
     return ttl / 2 + Math.max(SECOND, ttl / 30);
   }
@@ -83,49 +85,51 @@ final class CheckpointSchedule {
     return Math.min(maxIntervalNanos, Math.max(SECOND, lease.ttlSeconds() * SECOND / 10));
   }
 
-  /// The time that a lease has left under a new leader.
+  /// Returns the remaining time that a new leader gives a lease.
   ///
-  /// @param leaderlessNanos for how long this member has known no working leader
+  /// @param leaderlessNanos how long this member has been without a working leader
   long inheritedNanos(LeaseRecord lease, long now, long leaderlessNanos) {
     long ttl = lease.ttlSeconds() * SECOND;
     long remaining = lease.remainingTtlSeconds() * SECOND;
     if (remaining <= 0) {
       return ttl + electionNanos;
     }
-    // The checkpoint was taken before this member applied it, so its age has surely passed. But
-    // the holder could not renew during an outage, which a missing checkpoint shows as well.
+    // The checkpoint was taken before this member applied it, so at least `age` has passed since.
+    // That time is not subtracted after an outage, because the holder could not renew. The signs of
+    // an outage are a long time without a leader, or a checkpoint that is overdue.
     long age = lease.nanosSinceCheckpoint(now);
     boolean outage =
         leaderlessNanos > failoverNanos || age > intervalNanos(lease) + SECOND + failoverNanos;
-    long left = outage ? remaining + electionNanos : remaining - age;
-    // The checkpoint may be meant for a revoked lease with the same ID.
-    left = Math.max(left, ttl - lease.nanosSinceGrant(now));
-    return Math.min(Math.max(left, failoverNanos), ttl + electionNanos);
+    long leftNanos = outage ? remaining + electionNanos : remaining - age;
+    // The checkpoint may belong to a revoked lease with the same ID.
+    leftNanos = Math.max(leftNanos, ttl - lease.nanosSinceGrant(now));
+    return Math.min(Math.max(leftNanos, failoverNanos), ttl + electionNanos);
   }
 
-  /// Schedules a lease that a new leader has found.
+  /// Schedules an existing lease when this member becomes the primary.
   void promoted(LeaseDeadline deadline, long now) {
-    schedule(deadline, mayHaveCheckpoint(deadline) ? now : now + firstWaitNanos(deadline.lease));
+    schedule(deadline, mayHaveCheckpoint(deadline) ? now : now + firstDelayNanos(deadline.lease));
   }
 
-  /// Schedules a new lease. A checkpoint in flight may be meant for an earlier lease with its ID.
+  /// Schedules a new lease. A checkpoint in flight may belong to an earlier lease with the same ID.
   void granted(LeaseDeadline deadline, long now) {
-    schedule(deadline, now + firstWaitNanos(deadline.lease));
+    schedule(deadline, now + firstDelayNanos(deadline.lease));
     if (mayHaveCheckpoint(deadline)) {
       resets.add(deadline);
     }
   }
 
-  /// A long lease that nobody renews must also expire under leaders that each last less than
-  /// half of its TTL.
-  private long firstWaitNanos(LeaseRecord lease) {
-    return Math.min(silenceNanos(lease), maxIntervalNanos);
+  /// The delay is capped, so that a long lease without keepalives expires even if every leader
+  /// lasts less than half of its TTL.
+  private long firstDelayNanos(LeaseRecord lease) {
+    return Math.min(missedKeepAliveNanos(lease), maxIntervalNanos);
   }
 
-  /// Counts the silence under the previous leader, whose remaining time the lease has got.
+  /// Reschedules a lease that has inherited its remaining time from the previous leader. The time
+  /// without a keepalive under that leader counts toward the first checkpoint.
   void shortened(LeaseDeadline deadline) {
     LeaseRecord lease = deadline.lease;
-    long due = deadline.expiryNanos - lease.ttlSeconds() * SECOND + silenceNanos(lease);
+    long due = deadline.expiryNanos - lease.ttlSeconds() * SECOND + missedKeepAliveNanos(lease);
     if (due - deadline.checkpointDueNanos < 0) {
       schedule(deadline, due);
     }
@@ -133,9 +137,9 @@ final class CheckpointSchedule {
 
   /// Records a keepalive.
   ///
-  /// @return whether a checkpoint must be reset, which is then due
+  /// @return whether the lease's checkpoint must be reset; if so, this call has queued the reset
   boolean renewed(LeaseDeadline deadline, long now) {
-    schedule(deadline, now + silenceNanos(deadline.lease));
+    schedule(deadline, now + missedKeepAliveNanos(deadline.lease));
     boolean needsReset = mayHaveCheckpoint(deadline);
     if (needsReset) {
       resets.add(deadline);
@@ -144,7 +148,7 @@ final class CheckpointSchedule {
   }
 
   private boolean mayHaveCheckpoint(LeaseDeadline deadline) {
-    return deadline.lease.remainingTtlSeconds() > 0 || unsettled.contains(deadline.lease.id());
+    return deadline.lease.remainingTtlSeconds() > 0 || inFlightIds.contains(deadline.lease.id());
   }
 
   private void schedule(LeaseDeadline deadline, long dueNanos) {
@@ -161,7 +165,7 @@ final class CheckpointSchedule {
   void clear() {
     byDueTime.clear();
     resets.clear();
-    unsettled.clear();
+    inFlightIds.clear();
   }
 
   boolean hasResets() {
@@ -172,7 +176,7 @@ final class CheckpointSchedule {
     return hasResets() || (!byDueTime.isEmpty() && byDueTime.first().checkpointDueNanos - now <= 0);
   }
 
-  /// Takes up to `max` checkpoints for the next entry, in seconds that are rounded up.
+  /// Takes up to `max` checkpoints for the next entry. Remaining times are rounded up to seconds.
   List<Lease> take(int max, long now) {
     List<Lease> taken = new ArrayList<>();
     while (taken.size() < max && hasResets()) {
@@ -192,7 +196,8 @@ final class CheckpointSchedule {
         }
       } else if (seconds > 0
           && seconds < lease.ttlSeconds()
-          // A new leader gives every lease this much.
+          // A new leader gives every lease at least `failoverNanos`, so a lease that is already at
+          // or below that needs no checkpoint.
           && lease.inheritedSeconds() * SECOND > failoverNanos) {
         taken.add(checkpoint(lease, seconds));
       }
@@ -201,13 +206,13 @@ final class CheckpointSchedule {
   }
 
   private Lease checkpoint(LeaseRecord lease, long seconds) {
-    unsettled.add(lease.id());
+    inFlightIds.add(lease.id());
     return Lease.newBuilder().setID(lease.id()).setRemainingTTL(seconds).build();
   }
 
-  /// The latest entry is applied, so no earlier one can follow.
+  /// Records that the latest proposal was applied. No earlier proposal can be applied after it.
   void settled() {
-    unsettled.clear();
+    inFlightIds.clear();
   }
 
   /// Repeats a reset whose proposal has failed.

@@ -3,8 +3,8 @@ package dev.etcdj.core.lease;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
-/// Deadlines by the time they are due: a binary heap whose members know their place, so that a
-/// revoked one leaves in O(log n) and nothing dead is kept. Not thread-safe.
+/// A binary heap of deadlines, ordered by due time. Each deadline stores its position, so a revoked
+/// lease is removed in O(log n) and leaves no stale element. Not thread-safe.
 final class DeadlineQueue {
   private @Nullable LeaseDeadline[] heap = new LeaseDeadline[64];
   private int size;
@@ -22,8 +22,8 @@ final class DeadlineQueue {
       deadline.position = size;
       heap[size++] = deadline;
     }
-    if (!up(deadline)) {
-      down(deadline);
+    if (!siftUp(deadline)) {
+      siftDown(deadline);
     }
   }
 
@@ -38,8 +38,8 @@ final class DeadlineQueue {
     if (last != deadline) {
       last.position = hole;
       heap[hole] = last;
-      if (!up(last)) {
-        down(last);
+      if (!siftUp(last)) {
+        siftDown(last);
       }
     }
   }
@@ -52,27 +52,27 @@ final class DeadlineQueue {
     size = 0;
   }
 
-  private boolean up(LeaseDeadline deadline) {
-    int at = deadline.position;
+  private boolean siftUp(LeaseDeadline deadline) {
+    int index = deadline.position;
     boolean moved = false;
-    while (at > 0 && before(deadline, at(at - 1 >>> 1))) {
-      at = swap(at, at - 1 >>> 1);
+    while (index > 0 && before(deadline, at(index - 1 >>> 1))) {
+      index = swap(index, index - 1 >>> 1);
       moved = true;
     }
     return moved;
   }
 
-  private void down(LeaseDeadline deadline) {
-    int at = deadline.position;
-    while (2 * at + 1 < size) {
-      int child = 2 * at + 1;
+  private void siftDown(LeaseDeadline deadline) {
+    int index = deadline.position;
+    while (2 * index + 1 < size) {
+      int child = 2 * index + 1;
       if (child + 1 < size && before(at(child + 1), at(child))) {
         child++;
       }
       if (!before(at(child), deadline)) {
         return;
       }
-      at = swap(at, child);
+      index = swap(index, child);
     }
   }
 

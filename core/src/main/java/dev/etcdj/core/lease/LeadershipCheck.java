@@ -6,8 +6,8 @@ import dev.etcdj.core.consensus.read.LinearizableReads;
 import dev.etcdj.core.consensus.read.ReadCallback;
 import dev.etcdj.proto.status.EtcdException;
 
-/// Makes sure that this member leads, not only that it did before its disk or process stalled
-/// (LEASE-52), or before the others chose a successor of whom it has not heard.
+/// Confirms that this member is still the leader (LEASE-52). Its Raft state can be stale: its disk
+/// or process may have stalled, or the other members may have elected a new leader without it.
 public final class LeadershipCheck {
   private final RaftHandle raft;
   private final LinearizableReads reads;
@@ -17,7 +17,7 @@ public final class LeadershipCheck {
     this.reads = reads;
   }
 
-  /// The present term.
+  /// The current term.
   long term() {
     return raft.view().term();
   }
@@ -27,29 +27,31 @@ public final class LeadershipCheck {
     return raft.mayHaveSuccessor();
   }
 
-  /// Runs one of the two: at once while raft ticks steadily, else after a read-index round.
-  void confirm(Runnable leads, Runnable doesNot) {
+  /// Runs one of the two callbacks. A leader first waits for a read-index round if [#needsQuorum]
+  /// is true; otherwise the callback runs immediately.
+  void confirm(Runnable ifLeader, Runnable ifNotLeader) {
     RaftView view = raft.view();
     if (!view.isLeader()) {
-      doesNot.run();
+      ifNotLeader.run();
     } else if (!needsQuorum()) {
-      leads.run();
+      ifLeader.run();
     } else {
       reads.await(
           new ReadCallback() {
             @Override
             public void ready() {
-              // The answer may be a later leader's.
-              RaftView now = raft.view();
-              (now.isLeader() && now.term() == view.term() ? leads : doesNot).run();
+              // The read index may have come from a later leader.
+              RaftView current = raft.view();
+              (current.isLeader() && current.term() == view.term() ? ifLeader : ifNotLeader).run();
             }
 
             @Override
-            public void failed(EtcdException why) {
-              doesNot.run();
+            public void failed(EtcdException cause) {
+              ifNotLeader.run();
             }
 
-            /// A leader that hands over because its disk stalls applies nothing.
+            /// The check must not wait for the apply loop: a leader that transfers leadership
+            /// because its disk has stalled applies no entries.
             @Override
             public boolean readsStore() {
               return false;

@@ -14,10 +14,10 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
 
 /// Proposes the checkpoints (LEASE-81) and resets (LEASE-54) that are due, on the leader. One entry
-/// is in flight at a time, and what falls due meanwhile shares the next.
+/// is in flight at a time. Checkpoints that become due meanwhile are batched into the next entry.
 public final class LeaseCheckpointer {
-  private static final long LOOK_NANOS = 500_000_000L;
-  private static final int MOST_PER_ENTRY = 1_000;
+  private static final long POLL_INTERVAL_NANOS = 500_000_000L;
+  private static final int MAX_CHECKPOINTS_PER_ENTRY = 1_000;
   private static final int MAX_CHECKPOINT_BYTES = 20;
   private static final int MAX_HEADER_BYTES = 32;
 
@@ -26,7 +26,7 @@ public final class LeaseCheckpointer {
   private final Proposer proposer;
   private final BooleanSupplier shortLeases;
   private final int maxPerEntry;
-  private final AtomicBoolean underWay = new AtomicBoolean();
+  private final AtomicBoolean inFlight = new AtomicBoolean();
 
   /// @param shortLeases whether all members accept checkpoints of short leases
   /// @param maxEntryBytes the size above which the proposer refuses an entry
@@ -41,14 +41,17 @@ public final class LeaseCheckpointer {
     this.proposer = proposer;
     this.shortLeases = shortLeases;
     this.maxPerEntry =
-        Math.clamp((maxEntryBytes - MAX_HEADER_BYTES) / MAX_CHECKPOINT_BYTES, 1, MOST_PER_ENTRY);
+        Math.clamp(
+            (maxEntryBytes - MAX_HEADER_BYTES) / MAX_CHECKPOINT_BYTES,
+            1,
+            MAX_CHECKPOINTS_PER_ENTRY);
   }
 
-  /// Begins to look from `timers`.
+  /// Starts polling for due checkpoints on `timers`.
   public void start(Timers timers) {
     lessor.onResetDue(this::look);
     timers.every(
-        LOOK_NANOS,
+        POLL_INTERVAL_NANOS,
         () -> {
           lessor.checkpointShortLeases(shortLeases.getAsBoolean());
           look();
@@ -56,23 +59,23 @@ public final class LeaseCheckpointer {
   }
 
   void look() {
-    if (lessor.hasCheckpointsDue() && underWay.compareAndSet(false, true)) {
-      leadership.confirm(this::propose, () -> underWay.set(false));
+    if (lessor.hasCheckpointsDue() && inFlight.compareAndSet(false, true)) {
+      leadership.confirm(this::propose, () -> inFlight.set(false));
     }
   }
 
   private void propose() {
     long term = leadership.term();
-    List<Lease> remaining = lessor.takeCheckpoints(maxPerEntry);
-    if (remaining.isEmpty()) {
-      underWay.set(false);
+    List<Lease> checkpoints = lessor.takeCheckpoints(maxPerEntry);
+    if (checkpoints.isEmpty()) {
+      inFlight.set(false);
       if (lessor.hasResetsDue()) {
         look();
       }
       return;
     }
     LeaseCheckpointRequest.Builder request = LeaseCheckpointRequest.newBuilder();
-    for (Lease lease : remaining) {
+    for (Lease lease : checkpoints) {
       request.addCheckpoints(
           LeaseCheckpoint.newBuilder()
               .setID(lease.getID())
@@ -80,16 +83,16 @@ public final class LeaseCheckpointer {
     }
     var _ =
         proposer.proposeAsLeader(
-            new Command.LeaseCheckpoint(remaining),
+            new Command.LeaseCheckpoint(checkpoints),
             InternalRaftRequest.LEASE_CHECKPOINT_FIELD_NUMBER,
             request.build().toByteArray(),
             AuthInfo.NONE,
             term,
             result -> {
               boolean applied = !(result instanceof ApplyResult.Refused);
-              lessor.checkpointsEnded(remaining, applied);
-              underWay.set(false);
-              if (applied && (remaining.size() == maxPerEntry || lessor.hasResetsDue())) {
+              lessor.checkpointsEnded(checkpoints, applied);
+              inFlight.set(false);
+              if (applied && (checkpoints.size() == maxPerEntry || lessor.hasResetsDue())) {
                 look();
               }
             });

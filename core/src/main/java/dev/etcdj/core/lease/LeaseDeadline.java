@@ -2,22 +2,22 @@ package dev.etcdj.core.lease;
 
 import dev.etcdj.core.statemachine.state.LeaseRecord;
 
-/// When a lease expires, on the leader. Everything in it is guarded by the [Lessor] that made it.
+/// The expiry time of a lease on the leader. The lock of its [Lessor] guards all fields.
 final class LeaseDeadline {
   final LeaseRecord lease;
 
   long expiryNanos;
-  // When to look at it next: at expiry, or when an offered revoke is offered again (LEASE-37).
-  // Never after expiryNanos unless it was offered.
+  // When the lessor checks this lease next: at expiry, or when its revoke must be retried
+  // (LEASE-37). It is later than expiryNanos only after the lease was taken for a revoke.
   long dueNanos;
-  // Index in the queue, -1 when not queued.
+  // The position in the DeadlineQueue; -1 if it is not queued.
   int position = -1;
-  // Its key in the CheckpointSchedule, which alone changes it.
+  // The sort key in the CheckpointSchedule. Only that class may change it.
   long checkpointDueNanos;
-  // The expiry comes from the promotion and no client was told of it, so the previous leader's
-  // remaining time may shorten it.
+  // Whether the promotion set the expiry time and no client has seen it yet. If so, the previous
+  // leader's remaining time may still shorten it.
   boolean provisional;
-  // A transfer has extended the expiry since the last renewal.
+  // Whether a leader transfer has extended the expiry time since the last renewal.
   boolean extended;
 
   LeaseDeadline(LeaseRecord lease, long expiryNanos) {

@@ -11,39 +11,41 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Supplier;
 
-/// Revokes what has expired, on the leader (LEASE-35..37): looks every half second, confirms that
-/// it leads, proposes ordinary revokes. At most so many are under way; each that is done makes
-/// room for the next at once, so leases that fall due together do not wait for later looks.
+/// Revokes expired leases on the leader (LEASE-35..37). It polls every half second, confirms that
+/// this member is the leader, and proposes ordinary revokes. The number of revokes in flight is
+/// limited. Completed revokes trigger the next ones, so leases that expire together do not wait for
+/// later polls.
 public final class LeaseExpirer {
-  private static final long LOOK_NANOS = 500_000_000L;
-  private static final int MAX_UNDER_WAY = 128;
+  private static final long POLL_INTERVAL_NANOS = 500_000_000L;
+  private static final int MAX_IN_FLIGHT = 128;
 
   private final Lessor lessor;
   private final LeadershipCheck leadership;
   private final Proposer proposer;
-  private final Supplier<AuthInfo> member;
-  private final long offerAgainNanos;
-  private final AtomicInteger underWay = new AtomicInteger();
+  private final Supplier<AuthInfo> principal;
+  private final long retryNanos;
+  private final AtomicInteger inFlight = new AtomicInteger();
   private final LongAdder expired = new LongAdder();
 
-  /// @param member on whose behalf leases are revoked: apply asks for permission (AUTH-45)
-  /// @param offerAgainNanos after which a revoke that did not come is proposed again (LEASE-37)
+  /// @param principal the user that revokes the leases; applying a revoke checks its permissions
+  ///     (AUTH-45)
+  /// @param retryNanos the time after which a revoke that was not applied is retried (LEASE-37)
   public LeaseExpirer(
       Lessor lessor,
       LeadershipCheck leadership,
       Proposer proposer,
-      Supplier<AuthInfo> member,
-      long offerAgainNanos) {
+      Supplier<AuthInfo> principal,
+      long retryNanos) {
     this.lessor = lessor;
     this.leadership = leadership;
     this.proposer = proposer;
-    this.member = member;
-    this.offerAgainNanos = offerAgainNanos;
+    this.principal = principal;
+    this.retryNanos = retryNanos;
   }
 
-  /// Begins to look from `timers`.
+  /// Starts polling for expired leases on `timers`.
   public void start(Timers timers) {
-    timers.every(LOOK_NANOS, this::look);
+    timers.every(POLL_INTERVAL_NANOS, this::look);
   }
 
   void look() {
@@ -53,32 +55,33 @@ public final class LeaseExpirer {
   }
 
   private void revokeOverdue() {
-    // Read first: what was overdue in a term that has ended is not to be revoked in the next.
+    // The term is read first, so that a lease that was overdue in one term is not revoked in the
+    // next.
     long term = leadership.term();
-    List<Long> overdue = lessor.takeOverdue(MAX_UNDER_WAY - underWay.get(), offerAgainNanos);
+    List<Long> overdue = lessor.takeOverdue(MAX_IN_FLIGHT - inFlight.get(), retryNanos);
     expired.add(overdue.size());
     for (long id : overdue) {
-      underWay.incrementAndGet();
+      inFlight.incrementAndGet();
       byte[] request = LeaseRevokeRequest.newBuilder().setID(id).build().toByteArray();
       var _ =
           proposer.proposeAsLeader(
               new Command.LeaseRevoke(id),
               InternalRaftRequest.LEASE_REVOKE_FIELD_NUMBER,
               request,
-              member.get(),
+              principal.get(),
               term,
-              _ -> revoked());
+              _ -> onRevokeCompleted());
     }
   }
 
-  /// Leases found overdue on this member, for metrics.
+  /// How many times this member has found a lease overdue, for metrics.
   public long expiredTotal() {
     return expired.sum();
   }
 
-  /// Goes on when half of the room is free again, so that a look is shared by many.
-  private void revoked() {
-    if (underWay.decrementAndGet() == MAX_UNDER_WAY / 2) {
+  /// Polls again when half of the capacity is free, so that one poll starts many revokes.
+  private void onRevokeCompleted() {
+    if (inFlight.decrementAndGet() == MAX_IN_FLIGHT / 2) {
       look();
     }
   }

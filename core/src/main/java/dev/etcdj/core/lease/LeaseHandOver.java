@@ -15,15 +15,16 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Keeps the remaining time of leases across a leadership transfer. Without it each new leader
-/// restarts all leases (LEASE-75), and frequent transfers keep a dead holder's lock for ever.
+/// Preserves the remaining time of leases across a leader transfer. Otherwise each new leader would
+/// restart all leases (LEASE-75), and with frequent transfers the lock of a dead client would never
+/// expire.
 ///
-/// The old leader posts the times to its successor after it has stepped down, so no renewal can
-/// follow them. They do not go through the log, because the old leader's disk may be the reason for
-/// the transfer, and because etcd without its gate LeaseCheckpoint shortens later renewals by a
-/// checkpoint. Times that do not arrive only make leases live longer.
+/// The old leader posts the times to its successor after it has stepped down, so it cannot renew a
+/// lease after that. The times do not go through the log, for two reasons. The old leader's disk
+/// may be the cause of the transfer. Also, etcd with the feature gate LeaseCheckpoint off would
+/// shorten later renewals to the checkpointed time. If the times are lost, leases only live longer.
 public final class LeaseHandOver {
-  /// Where the successor receives the times. Ours: etcd has none.
+  /// The path on which the successor receives the times. etcd does not have this route.
   public static final String PATH = "/members/lease-times";
 
   private static final Logger LOG = LoggerFactory.getLogger(LeaseHandOver.class);
@@ -34,7 +35,7 @@ public final class LeaseHandOver {
   private final Timers timers;
   private final long electionNanos;
 
-  /// The times that were sent, until the next leader is known.
+  /// The times that were sent. They are kept until the next leader is known.
   @OwnedBy("raft-loop")
   private @Nullable RemainingTimes pending;
 
@@ -45,16 +46,17 @@ public final class LeaseHandOver {
       Lessor lessor, Membership membership, PeerCalls peers, Timers timers, long electionNanos) {
     this.lessor = lessor;
     this.membership = membership;
-    // The receiver takes the time of each lease once, and only from the previous term.
+    // Repeating a request is safe: the receiver applies each lease's time only once, and only if it
+    // comes from the previous term.
     this.calls = new MemberCalls(membership, peers).repeatable();
     this.timers = timers;
     this.electionNanos = electionNanos;
   }
 
-  /// Stops renewing leases and sends their remaining times to `successor`. Raft loop, before the
-  /// lessor learns that this member has stepped down.
+  /// Stops renewing leases and sends their remaining times to `successor`. Runs on the Raft loop,
+  /// before the lessor is notified that this member has stepped down.
   ///
-  /// @return completes when the times are sent, or after half an election timeout
+  /// @return a future that completes when the times are sent, or after half an election timeout
   public CompletableFuture<Void> send(long successor) {
     RemainingTimes times = lessor.resign();
     pending = times;
@@ -62,7 +64,8 @@ public final class LeaseHandOver {
     return send(times, successor);
   }
 
-  /// Gives the times to the winner if the successor has lost the election. Raft loop.
+  /// Passes the times to the actual new leader if the successor has lost the election. Runs on the
+  /// Raft loop.
   public void leadershipChanged(RaftView view) {
     RemainingTimes times = pending;
     if (times == null || !view.hasLeader()) {
@@ -110,13 +113,13 @@ public final class LeaseHandOver {
         });
   }
 
-  /// Receives what the previous leader sends. Any thread.
-  public void serve(byte[] body, PeerCalls.Answer answer) {
+  /// Handles a request with the previous leader's remaining times. Thread-safe.
+  public void serve(byte[] body, PeerCalls.Answer callback) {
     RemainingTimes times = RemainingTimes.decode(membership.clusterId(), body);
     if (times == null) {
-      answer.done(400, LeaseMessages.text("error unmarshalling request"));
+      callback.done(400, LeaseMessages.text("error unmarshalling request"));
     } else {
-      answer.done(lessor.inherit(times) ? 200 : 409, new byte[0]);
+      callback.done(lessor.inherit(times) ? 200 : 409, new byte[0]);
     }
   }
 }

@@ -23,12 +23,12 @@ import java.util.stream.LongStream;
 ///
 /// ```text
 /// request    the ID of each lease
-/// response   for each ID in order: the TTL in seconds, -1 for "ask again", or -2 for "not found"
+/// response   for each ID in order: the TTL in seconds, -1 for "retry", or -2 for "not found"
 /// ```
 final class LeaseMessages {
   static final int MAX_BATCH_LEASES = 1_024;
 
-  private static final long ASK_AGAIN = -1;
+  private static final long RETRY = -1;
   private static final long NOT_FOUND = -2;
 
   private LeaseMessages() {}
@@ -58,7 +58,7 @@ final class LeaseMessages {
     return switch (outcome) {
       case Found<Renewal>(Renewal renewal) -> renewal.ttlSeconds();
       case NotFound<Renewal> _ -> NOT_FOUND;
-      case Unavailable<Renewal> _ -> ASK_AGAIN;
+      case Unavailable<Renewal> _ -> RETRY;
     };
   }
 
@@ -103,7 +103,7 @@ final class LeaseMessages {
         .toByteArray();
   }
 
-  /// Has an empty header, because an etcd follower crashes without one.
+  /// The response includes an empty header, because an etcd follower crashes without one.
   static byte[] timeToLiveResponse(long id, Lessor.TimeToLive lease) {
     return LeaseInternalResponse.newBuilder()
         .setLeaseTimeToLiveResponse(

@@ -4,7 +4,7 @@ import dev.etcdj.proto.status.RpcError;
 
 /// The outcome of a keepalive or of a time-to-live query.
 ///
-/// @param <T> what the leader says about a lease that exists
+/// @param <T> the leader's result for a lease that exists
 public sealed interface LeaseOutcome<T> {
   /// The leader has the lease.
   record Found<T>(T value) implements LeaseOutcome<T> {}
@@ -12,6 +12,6 @@ public sealed interface LeaseOutcome<T> {
   /// The lease does not exist (LEASE-42, LEASE-63).
   record NotFound<T>() implements LeaseOutcome<T> {}
 
-  /// No leader can tell now. The request may be repeated.
+  /// No leader can give a result at the moment. The request may be retried.
   record Unavailable<T>(RpcError why) implements LeaseOutcome<T> {}
 }

@@ -14,26 +14,28 @@ import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/// Owns a client's keepalive or time-to-live query until it has an outcome.
+/// Sends a client's keepalive or time-to-live query to the leader, and retries until it has an
+/// outcome.
 ///
-/// There is one retry rule. After [Unavailable] the request pauses, and goes to the member that
-/// leads then, until its timeout. The pause doubles from a millisecond, in which a checkpoint may
-/// be reset, to a quarter of the election timeout.
+/// There is one retry rule. After [Unavailable], the request backs off and is then sent to the
+/// current leader, until it times out. The backoff starts at one millisecond, which can be enough
+/// to reset a checkpoint, and doubles up to a quarter of the election timeout.
 ///
-/// The backlog of a stream waits for the leader in a second queue. A leader that is etcd renews one
-/// lease for each request, so that backlog would otherwise delay all other streams.
+/// A stream with a backlog of keepalives sends them through a second queue. An etcd leader renews
+/// only one lease per request, so that backlog would otherwise delay all other streams.
 ///
-/// Any thread; never blocks. The callers bound the requests: a client stream limits its keepalives.
+/// Thread-safe and non-blocking. The callers limit the number of requests: each client stream
+/// limits its pending keepalives.
 public final class LeaseRenewals {
-  private static final long FIRST_PAUSE_NANOS = 1_000_000L;
+  private static final long INITIAL_BACKOFF_NANOS = 1_000_000L;
 
-  /// @param timeoutNanos after which a request is not repeated (LEASE-43)
+  /// @param timeoutNanos the time after which a request is not retried (LEASE-43)
   public record Limits(long timeoutNanos, long electionTimeoutNanos) {}
 
   /// The two queues to one leader.
-  private record Remote(RemoteLeader first, RemoteLeader backlog) {
+  private record RemoteQueues(RemoteLeader normal, RemoteLeader backlog) {
     void abandonCalls() {
-      first.abandonCalls();
+      normal.abandonCalls();
       backlog.abandonCalls();
     }
   }
@@ -45,8 +47,9 @@ public final class LeaseRenewals {
   private final PeerCalls calls;
   private final Timers timers;
 
-  /// The other member that was asked last. Callers that race may each use their own once.
-  private final AtomicReference<@Nullable Remote> remote = new AtomicReference<>();
+  /// The queues to the most recent remote leader. Racing callers may each create an instance and
+  /// use it once.
+  private final AtomicReference<@Nullable RemoteQueues> remote = new AtomicReference<>();
 
   public LeaseRenewals(
       Limits limits,
@@ -59,7 +62,8 @@ public final class LeaseRenewals {
     this.local = local;
     this.raft = raft;
     this.membership = membership;
-    // A second renewal only lets a lease live longer, and a query changes nothing.
+    // Repeating a request is safe: a second renewal only extends the lease, and a query changes
+    // nothing.
     this.calls = calls.repeatable();
     this.timers = timers;
   }
@@ -69,14 +73,14 @@ public final class LeaseRenewals {
     keepAlive(id, false, done);
   }
 
-  /// As the shorter form.
+  /// Renews a lease, and uses the second queue if the stream has a backlog.
   ///
   /// @param inBacklog whether many earlier keepalives of the same stream have no response yet
   public void keepAlive(long id, boolean inBacklog, Consumer<LeaseOutcome<Renewal>> done) {
     new Request<Renewal>((leader, outcome) -> leader.renew(id, outcome), inBacklog, done).attempt();
   }
 
-  /// Asks for a lease's time to live (LEASE-61..65). Calls `done` once, on any thread.
+  /// Queries a lease's time to live (LEASE-61..65). Calls `done` once, on any thread.
   public void timeToLive(
       long id, boolean withKeys, Consumer<LeaseOutcome<Lessor.TimeToLive>> done) {
     new Request<Lessor.TimeToLive>(
@@ -84,19 +88,19 @@ public final class LeaseRenewals {
         .attempt();
   }
 
-  /// All IDs as a client lists them (LEASE-70).
+  /// Returns the IDs of all leases, in the order that the `LeaseLeases` RPC reports (LEASE-70).
   public List<Long> ids() {
     return local.ids();
   }
 
-  /// Renewals done on this member as the leader, for metrics.
+  /// How many renewals this member has made as the leader, for metrics.
   public long renewedTotal() {
     return local.renewedTotal();
   }
 
-  /// Ends the attempts that wait for a former leader, so that they are repeated.
+  /// Fails the attempts that wait for a former leader, so that they are retried.
   public void leaderChanged() {
-    Remote former = remote.getAndSet(null);
+    RemoteQueues former = remote.getAndSet(null);
     if (former != null) {
       var _ = timers.after(0, former::abandonCalls);
     }
@@ -113,32 +117,33 @@ public final class LeaseRenewals {
       return null;
     }
     List<String> urls = member.peerUrls();
-    Remote known = remote.get();
-    if (known == null || !known.first().isAt(urls, view.term())) {
+    RemoteQueues cached = remote.get();
+    if (cached == null || !cached.normal().isAt(urls, view.term())) {
       leaderChanged();
-      known =
-          new Remote(
+      cached =
+          new RemoteQueues(
               new RemoteLeader(calls, urls, view.term(), limits, timers::nanoTime),
               new RemoteLeader(calls.inSecondQueue(), urls, view.term(), limits, timers::nanoTime));
-      remote.set(known);
+      remote.set(cached);
     }
-    return inBacklog ? known.backlog() : known.first();
+    return inBacklog ? cached.backlog() : cached.normal();
   }
 
-  /// One attempt runs at a time, and hands the fields to the next through the timers.
+  /// A request and its retry state. It needs no lock: one attempt runs at a time, and scheduling
+  /// the next attempt on the timers publishes the fields.
   private final class Request<T> {
-    private final BiConsumer<LeaseLeader, Consumer<LeaseOutcome<T>>> ask;
+    private final BiConsumer<LeaseLeader, Consumer<LeaseOutcome<T>>> send;
     private final boolean inBacklog;
     private final Consumer<LeaseOutcome<T>> done;
     private final long deadlineNanos = timers.nanoTime() + limits.timeoutNanos();
-    private long pauseNanos = FIRST_PAUSE_NANOS;
+    private long backoffNanos = INITIAL_BACKOFF_NANOS;
     private RpcError failure = RpcError.NO_LEADER;
 
     Request(
-        BiConsumer<LeaseLeader, Consumer<LeaseOutcome<T>>> ask,
+        BiConsumer<LeaseLeader, Consumer<LeaseOutcome<T>>> send,
         boolean inBacklog,
         Consumer<LeaseOutcome<T>> done) {
-      this.ask = ask;
+      this.send = send;
       this.inBacklog = inBacklog;
       this.done = done;
     }
@@ -149,11 +154,11 @@ public final class LeaseRenewals {
         retry();
       } else {
         failure = RpcError.TIMEOUT;
-        ask.accept(leader, this::received);
+        send.accept(leader, this::onOutcome);
       }
     }
 
-    private void received(LeaseOutcome<T> outcome) {
+    private void onOutcome(LeaseOutcome<T> outcome) {
       if (outcome instanceof Unavailable) {
         retry();
       } else {
@@ -167,9 +172,9 @@ public final class LeaseRenewals {
         done.accept(new Unavailable<>(failure));
         return;
       }
-      long pause = Math.min(pauseNanos, leftNanos);
-      pauseNanos = Math.min(2 * pauseNanos, limits.electionTimeoutNanos() / 4);
-      var _ = timers.after(pause, this::attempt);
+      long delayNanos = Math.min(backoffNanos, leftNanos);
+      backoffNanos = Math.min(2 * backoffNanos, limits.electionTimeoutNanos() / 4);
+      var _ = timers.after(delayNanos, this::attempt);
     }
   }
 }

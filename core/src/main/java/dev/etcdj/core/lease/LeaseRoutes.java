@@ -12,8 +12,8 @@ import dev.etcdj.proto.status.RpcError;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
 
-/// Serves the keepalives and queries that other members forward to the leader (LEASE-90..92). Every
-/// kind of follower repeats a request that has failed. [LeaseMessages] has the formats.
+/// Serves the keepalives and queries that other members forward to the leader (LEASE-90..92). Both
+/// etcd and etcd-j followers retry a failed request. [LeaseMessages] defines the formats.
 public record LeaseRoutes(LocalLeader leader) {
   /// etcd's route for one keepalive.
   static final String KEEP_ALIVE = "/leases";
@@ -21,7 +21,7 @@ public record LeaseRoutes(LocalLeader leader) {
   /// etcd's route for a time-to-live query.
   static final String INTERNAL = "/leases/internal";
 
-  /// The route for many keepalives. Leaders have it from release 0.4.0 on.
+  /// The route for a batch of keepalives. Leaders serve it since release 0.4.0.
   static final String BATCH = "/members/waiting-renewals";
 
   /// The batch route that followers up to release 0.4.0 try first. Its response has 0 for each
@@ -31,36 +31,38 @@ public record LeaseRoutes(LocalLeader leader) {
   public void addTo(BiConsumer<String, PeerCalls.Handler> routes) {
     routes.accept(KEEP_ALIVE, this::keepAlive);
     routes.accept(INTERNAL, this::timeToLive);
-    routes.accept(BATCH, (body, answer) -> batch(body, answer, LeaseMessages::batchCode));
+    routes.accept(BATCH, (body, callback) -> batch(body, callback, LeaseMessages::batchCode));
     routes.accept(
         OLD_BATCH,
-        (body, answer) -> batch(body, answer, each -> Math.max(0, LeaseMessages.batchCode(each))));
+        (body, callback) ->
+            batch(body, callback, each -> Math.max(0, LeaseMessages.batchCode(each))));
   }
 
   private void batch(
-      byte[] body, PeerCalls.Answer answer, Function<LeaseOutcome<Renewal>, Long> code) {
+      byte[] body, PeerCalls.Answer callback, Function<LeaseOutcome<Renewal>, Long> code) {
     if (!LeaseMessages.isBatch(body)) {
-      refuseMalformed(answer);
+      refuseMalformed(callback);
       return;
     }
     leader.renewAll(
         LeaseMessages.numbers(body),
-        outcomes -> answer.done(200, LeaseMessages.batch(outcomes.stream().map(code).toList())));
+        outcomes -> callback.done(200, LeaseMessages.batch(outcomes.stream().map(code).toList())));
   }
 
-  private void keepAlive(byte[] body, PeerCalls.Answer answer) {
+  private void keepAlive(byte[] body, PeerCalls.Answer callback) {
     try {
       long id = LeaseKeepAliveRequest.parseFrom(body).getID();
       leader.renew(
           id,
           outcome ->
-              respond(answer, outcome, it -> LeaseMessages.keepAliveResponse(id, it.ttlSeconds())));
+              respond(
+                  callback, outcome, it -> LeaseMessages.keepAliveResponse(id, it.ttlSeconds())));
     } catch (InvalidProtocolBufferException e) {
-      refuseMalformed(answer);
+      refuseMalformed(callback);
     }
   }
 
-  private void timeToLive(byte[] body, PeerCalls.Answer answer) {
+  private void timeToLive(byte[] body, PeerCalls.Answer callback) {
     try {
       LeaseTimeToLiveRequest query =
           LeaseInternalRequest.parseFrom(body).getLeaseTimeToLiveRequest();
@@ -68,30 +70,32 @@ public record LeaseRoutes(LocalLeader leader) {
           query.getID(),
           query.getKeys(),
           outcome ->
-              respond(answer, outcome, it -> LeaseMessages.timeToLiveResponse(query.getID(), it)));
+              respond(
+                  callback, outcome, it -> LeaseMessages.timeToLiveResponse(query.getID(), it)));
     } catch (InvalidProtocolBufferException e) {
-      refuseMalformed(answer);
+      refuseMalformed(callback);
     }
   }
 
   private static <T> void respond(
-      PeerCalls.Answer answer, LeaseOutcome<T> outcome, Function<T, byte[]> encode) {
+      PeerCalls.Answer callback, LeaseOutcome<T> outcome, Function<T, byte[]> encode) {
     switch (outcome) {
-      case Found<T>(T value) -> answer.done(200, encode.apply(value));
-      case NotFound<T> _ -> answer.done(404, LeaseMessages.text(RpcError.LEASE_NOT_FOUND.text()));
-      case Unavailable<T>(RpcError why) -> answer.done(status(why), LeaseMessages.text(why.text()));
+      case Found<T>(T value) -> callback.done(200, encode.apply(value));
+      case NotFound<T> _ -> callback.done(404, LeaseMessages.text(RpcError.LEASE_NOT_FOUND.text()));
+      case Unavailable<T>(RpcError cause) ->
+          callback.done(status(cause), LeaseMessages.text(cause.text()));
     }
   }
 
-  /// LEASE-91
-  private static int status(RpcError why) {
-    if (why == RpcError.TIMEOUT_WAIT_APPLIED_INDEX) {
+  /// Returns the HTTP status that etcd uses for this failure (LEASE-91).
+  private static int status(RpcError cause) {
+    if (cause == RpcError.TIMEOUT_WAIT_APPLIED_INDEX) {
       return 408;
     }
-    return why == RpcError.LEADER_CHANGED ? 500 : 400;
+    return cause == RpcError.LEADER_CHANGED ? 500 : 400;
   }
 
-  private static void refuseMalformed(PeerCalls.Answer answer) {
-    answer.done(400, LeaseMessages.text("error unmarshalling request"));
+  private static void refuseMalformed(PeerCalls.Answer callback) {
+    callback.done(400, LeaseMessages.text("error unmarshalling request"));
   }
 }

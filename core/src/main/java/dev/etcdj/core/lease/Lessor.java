@@ -18,18 +18,19 @@ import java.util.Map;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
-/// When each lease expires, known to the leader alone. Deadlines live in memory and move by
-/// keepalives; which leases there are, the log says ([LeaseStore]).
+/// Tracks when each lease expires. Only the leader has these deadlines. They are kept in memory,
+/// and keepalives extend them. The set of leases is replicated through the log ([LeaseStore]).
 ///
-/// Whether this member is the primary, which expires and renews leases, is decided here and
-/// nowhere else: from when it has applied the first entry of its term ([#termBegan]) until it no
-/// longer leads ([#leadershipChanged]).
+/// Only this class decides whether this member is the primary, which expires and renews leases. The
+/// member is the primary from when it has applied the first entry of its term ([#termBegan]) until
+/// it loses leadership ([#leadershipChanged]).
 ///
-/// Invariant: not primary, it has no deadlines; primary, it has one for each lease in the store.
+/// Invariant: the primary has one deadline for each lease in the store. Other members have none.
 ///
-/// Thread-safe: one lock, a leaf (nothing is called while it is held).
+/// Thread-safe: any thread may call a method, unless its comment names a thread. The only lock is a
+/// leaf lock: no callback runs and no other lock is taken while it is held.
 public final class Lessor implements LeaseListener {
-  private static final long NANOS = 1_000_000_000L;
+  private static final long NANOS_PER_SECOND = 1_000_000_000L;
 
   private final LeaseStore leases;
   private final LongSupplier appliedIndex;
@@ -48,39 +49,40 @@ public final class Lessor implements LeaseListener {
   @GuardedBy("this")
   private boolean primary;
 
-  /// Term that this member leads, 0 when it does not lead.
+  /// The term in which this member is the leader; 0 if it is not the leader.
   @GuardedBy("this")
   private long ledTerm;
 
   /// The latest term whose first entry this member has applied since it loaded its store, or 0.
   @GuardedBy("this")
-  private long begunTerm;
+  private long appliedTerm;
 
-  /// The term that had a primary before `begunTerm`. If that is unknown, the term just before.
+  /// The last term before `appliedTerm` that had a primary; `appliedTerm - 1` if that is unknown.
   @GuardedBy("this")
   private long previousTerm;
 
-  /// The term whose leader last told this member to take over, or -1.
+  /// The last term whose leader began a leader transfer to this member, or -1.
   @GuardedBy("this")
   private long expectedTerm = -1;
 
   @GuardedBy("this")
   private long promotedNanos;
 
-  /// Since when this member has known no leader whose term has begun; null while it knows one.
+  /// The start of the current period without a working leader; null while there is one. A leader
+  /// counts as working once this member has applied the first entry of its term.
   @GuardedBy("this")
   private @Nullable Long leaderlessSinceNanos;
 
-  /// Set at the start, and read by the threads that renew leases.
-  private volatile Runnable resetDue = () -> {};
+  /// Set at startup, and read by the threads that renew leases.
+  private volatile Runnable resetListener = () -> {};
 
-  /// What a previous leader sent before this member was promoted.
+  /// The remaining times that a previous leader sent before this member was promoted.
   @GuardedBy("this")
-  private final List<RemainingTimes> received = new ArrayList<>();
+  private final List<RemainingTimes> receivedTimes = new ArrayList<>();
 
-  /// @param leases which it follows once it listens to them ([LeaseStore#listen])
+  /// @param leases the store; the caller must register this lessor with it ([LeaseStore#listen])
   /// @param appliedIndex reads this member's applied index without a lock
-  /// @param checkpointNanos the longest time between two checkpoints; [Long#MAX_VALUE] for none
+  /// @param checkpointNanos the maximum interval between checkpoints; [Long#MAX_VALUE] for none
   public Lessor(
       LeaseStore leases,
       LongSupplier appliedIndex,
@@ -96,7 +98,8 @@ public final class Lessor implements LeaseListener {
 
   // ---- leadership -------------------------------------------------------------------------------
 
-  /// Takes note of who leads. Losing leadership ends all expiry (LEASE-77). Raft loop only.
+  /// Records the current leader. A member that loses leadership stops expiring leases (LEASE-77).
+  /// Runs on the Raft loop.
   public synchronized void leadershipChanged(RaftView view) {
     if (ledTerm != 0 && (!view.isLeader() || view.term() != ledTerm)) {
       ledTerm = 0;
@@ -105,18 +108,18 @@ public final class Lessor implements LeaseListener {
     if (view.isLeader()) {
       ledTerm = view.term();
     }
-    if (view.hasLeader() && view.term() == begunTerm) {
+    if (view.hasLeader() && view.term() == appliedTerm) {
       leaderlessSinceNanos = null;
     } else if (leaderlessSinceNanos == null) {
       leaderlessSinceNanos = nanoClock.getAsLong();
     }
   }
 
-  /// Ends this member's time as the primary, so that it renews no lease after this. Raft loop only.
+  /// Demotes this member, so that it renews no more leases. Runs on the Raft loop.
   ///
-  /// @return the time that each lease has left; none if this member was not the primary
+  /// @return the remaining time of each lease; empty if this member was not the primary
   RemainingTimes resign() {
-    // Read first, so that the deadlines include every entry up to it.
+    // The index is read first, so that the deadlines reflect every entry up to it.
     long applied = appliedIndex.getAsLong();
     List<RemainingTimes.Remaining> remaining = new ArrayList<>();
     long term;
@@ -134,13 +137,14 @@ public final class Lessor implements LeaseListener {
     return new RemainingTimes(term, applied, remaining);
   }
 
-  /// The leader of `term` transfers leadership to this member. Any thread.
+  /// Records that the leader of `term` is transferring leadership to this member, and will send the
+  /// remaining times.
   public synchronized void expectTimesOf(long term) {
     expectedTerm = term;
   }
 
-  /// Whether the previous leader's remaining time for a lease may be on its way. A client that was
-  /// told the lease's time to live before it arrives would make the restart final. Any thread.
+  /// Whether the previous leader's remaining time for a lease may still arrive. A time-to-live
+  /// query must wait for it, because a restarted TTL cannot be shortened once a client has seen it.
   synchronized boolean awaitsTimeOf(long id) {
     LeaseDeadline deadline = deadlines.get(id);
     return deadline != null
@@ -149,10 +153,10 @@ public final class Lessor implements LeaseListener {
         && nanoClock.getAsLong() - promotedNanos < electionTimeoutNanos;
   }
 
-  /// Takes what a leader's [#resign] returned, or a part of it. It takes effect if this member
-  /// is the next primary: one in between may have renewed any lease. Any thread.
+  /// Receives all or part of the result of a leader's [#resign]. The times take effect only if this
+  /// member is the very next primary, because a primary in between may have renewed any lease.
   ///
-  /// @return false if the times are too old, or are for more leases than this member can know
+  /// @return false if the times are too old, or cover more leases than this member can have
   boolean inherit(RemainingTimes times) {
     int maxParts = leases.count() / RemainingTimes.MAX_PER_REQUEST + 2;
     synchronized (this) {
@@ -160,11 +164,11 @@ public final class Lessor implements LeaseListener {
         shorten(times);
         return true;
       }
-      received.removeIf(earlier -> earlier.term() < times.term());
-      if (times.term() < begunTerm || received.size() >= maxParts) {
+      receivedTimes.removeIf(earlier -> earlier.term() < times.term());
+      if (times.term() < appliedTerm || receivedTimes.size() >= maxParts) {
         return false;
       }
-      received.add(times);
+      receivedTimes.add(times);
       return true;
     }
   }
@@ -174,14 +178,15 @@ public final class Lessor implements LeaseListener {
     long now = nanoClock.getAsLong();
     for (RemainingTimes.Remaining remaining : times.leases()) {
       LeaseDeadline deadline = deadlines.get(remaining.id());
-      // After a later grant, the ID names a lease that the sender has not seen.
+      // If the lease was granted after the sender's applied index, the sender's time belongs to an
+      // earlier lease with the same ID.
       if (deadline == null
           || !deadline.provisional
           || deadline.lease.grantIndex() > times.appliedIndex()) {
         continue;
       }
-      // A keepalive that the transfer held up needs time to get here. A lease gets it only once
-      // between two renewals, because frequent transfers would add up.
+      // A keepalive that the transfer has delayed needs extra time to arrive. A lease gets that
+      // time only once between two renewals, or frequent transfers would keep it alive.
       boolean extend = !remaining.extended() && remaining.nanos() < 2 * electionTimeoutNanos;
       long left = remaining.nanos() + (extend ? electionTimeoutNanos : 0);
       deadline.extended = extend || remaining.extended();
@@ -203,26 +208,27 @@ public final class Lessor implements LeaseListener {
     checkpoints.clear();
   }
 
-  /// The first entry of `term` is applied. If this member leads in that term, it begins to expire
-  /// leases (LEASE-75): all restart, except those that have a checkpoint or whose remaining time
-  /// the previous leader has sent ([#inherit]). Apply loop only.
+  /// Records that the first entry of `term` is applied. If this member leads in that term, it
+  /// starts to expire leases (LEASE-75). Each lease restarts with its full TTL, unless it has a
+  /// checkpoint or the previous leader has sent its remaining time ([#inherit]). Runs on the apply
+  /// loop.
   ///
   /// @return whether this member leads in that term
   public boolean termBegan(long term) {
-    // Only the apply loop changes them, so none comes or goes before the deadlines are set.
+    // Only the apply loop adds and removes leases, so this list stays valid outside the lock.
     List<LeaseRecord> all = leases.all();
     synchronized (this) {
-      if (term != begunTerm) {
+      if (term != appliedTerm) {
         // A leader becomes the primary only after its first entry is committed, so the log shows
         // every term that had one.
-        previousTerm = begunTerm != 0 ? begunTerm : term - 1;
-        begunTerm = term;
+        previousTerm = appliedTerm != 0 ? appliedTerm : term - 1;
+        appliedTerm = term;
       }
       if (ledTerm == term && !primary) {
         primary = true;
         promote(all);
       }
-      received.removeIf(times -> times.term() < term);
+      receivedTimes.removeIf(times -> times.term() < term);
       leaderlessSinceNanos = null;
       return ledTerm == term;
     }
@@ -239,7 +245,7 @@ public final class Lessor implements LeaseListener {
       deadline.provisional = true;
       checkpoints.promoted(deadline, now);
     }
-    for (RemainingTimes times : received) {
+    for (RemainingTimes times : receivedTimes) {
       if (times.term() == previousTerm) {
         shorten(times);
       }
@@ -254,7 +260,7 @@ public final class Lessor implements LeaseListener {
     return deadline;
   }
 
-  // ---- what the log does to leases --------------------------------------------------------------
+  // ---- changes from applied entries -------------------------------------------------------------
 
   @Override
   public void granted(LeaseRecord lease) {
@@ -263,7 +269,7 @@ public final class Lessor implements LeaseListener {
     lease.grantedAt(now);
     synchronized (this) {
       if (primary) {
-        checkpoints.granted(schedule(lease, now + lease.ttlSeconds() * NANOS), now);
+        checkpoints.granted(schedule(lease, now + lease.ttlSeconds() * NANOS_PER_SECOND), now);
       }
     }
   }
@@ -284,19 +290,19 @@ public final class Lessor implements LeaseListener {
 
   @Override
   public synchronized void replaced() {
-    begunTerm = 0;
+    appliedTerm = 0;
     demote();
   }
 
   // ---- expiry -----------------------------------------------------------------------------------
 
-  /// Whether a lease may be overdue. Any thread.
+  /// Whether a lease may be overdue.
   synchronized boolean hasOverdue() {
     LeaseDeadline first = queue.first();
     return first != null && first.dueNanos - nanoClock.getAsLong() <= 0;
   }
 
-  /// Whether an expired lease or its keys may still exist. Looks at all leases. Any thread.
+  /// Whether an expired lease or its keys may still exist. Scans all leases.
   public boolean hasExpired() {
     // A revoke removes the deadline before it commits the deletion of the keys, so check in that
     // order.
@@ -308,19 +314,19 @@ public final class Lessor implements LeaseListener {
     return deadlines.values().stream().anyMatch(deadline -> deadline.expiryNanos - now <= 0);
   }
 
-  /// Ids of overdue leases, each to be revoked now; one whose revoke does not come is offered again
-  /// after `offerAgainNanos`. Empty when not primary.
-  public synchronized List<Long> takeOverdue(int max, long offerAgainNanos) {
+  /// Returns the IDs of overdue leases, which the caller must revoke. A lease that still exists
+  /// after `retryNanos` is returned again. The list is empty if this member is not the primary.
+  public synchronized List<Long> takeOverdue(int max, long retryNanos) {
     List<Long> overdue = new ArrayList<>();
     long now = nanoClock.getAsLong();
     for (LeaseDeadline first = queue.first();
         first != null && first.dueNanos - now <= 0 && overdue.size() < max;
         first = queue.first()) {
       if (first.expiryNanos - now > 0) {
-        // A keepalive only moves the expiry; the queue learns of it here.
+        // A keepalive changes only the expiry time, so the queue is updated here.
         first.dueNanos = first.expiryNanos;
       } else {
-        first.dueNanos = now + offerAgainNanos;
+        first.dueNanos = now + retryNanos;
         overdue.add(first.lease.id());
       }
       queue.put(first);
@@ -330,33 +336,33 @@ public final class Lessor implements LeaseListener {
 
   // ---- checkpoints ------------------------------------------------------------------------------
 
-  /// Whether the time left of a lease may have to be written down. Any thread.
+  /// Whether a checkpoint or a reset may be due.
   synchronized boolean hasCheckpointsDue() {
     return checkpoints.hasDue(nanoClock.getAsLong());
   }
 
-  /// Whether a checkpoint waits for its reset. Any thread.
+  /// Whether the checkpoint of any lease must be reset.
   synchronized boolean hasResetsDue() {
     return checkpoints.hasResets();
   }
 
-  /// Runs `listener` whenever a renewal needs a reset, on the thread of that renewal.
+  /// Sets the listener that runs, on the renewing thread, when a renewal needs a checkpoint reset.
   void onResetDue(Runnable listener) {
-    resetDue = listener;
+    resetListener = listener;
   }
 
-  /// Sets whether short leases get checkpoints, which all members must accept. Any thread.
+  /// Sets whether short leases get checkpoints. This requires that all members accept them.
   synchronized void checkpointShortLeases(boolean allowed) {
     checkpoints.includeShortLeases(allowed);
   }
 
-  /// Takes the checkpoints and resets for one entry. Unless there are none, [#checkpointsEnded]
-  /// must follow before the next call. Any thread.
+  /// Takes the checkpoints and resets for one entry. If the list is not empty, the caller must call
+  /// [#checkpointsEnded] before it calls this method again.
   synchronized List<Lease> takeCheckpoints(int max) {
     return checkpoints.take(max, nanoClock.getAsLong());
   }
 
-  /// Reports the end of the proposal of an entry from [#takeCheckpoints]. Any thread.
+  /// Reports the outcome of proposing the checkpoints from [#takeCheckpoints].
   ///
   /// @param applied false if the proposal has failed, though its entry may still be applied
   synchronized void checkpointsEnded(List<Lease> taken, boolean applied) {
@@ -374,9 +380,9 @@ public final class Lessor implements LeaseListener {
 
   // ---- clients ----------------------------------------------------------------------------------
 
-  /// Moves the expiry to now + TTL. An overdue lease is never revived, and is unavailable until it
-  /// is revoked (LEASE-53). A lease with a checkpoint is extended, but is unavailable until the
-  /// checkpoint is reset (LEASE-54). Any thread.
+  /// Extends the expiry time to now + TTL. An overdue lease is never revived: the outcome is
+  /// [Unavailable] until it is revoked (LEASE-53). A lease with a checkpoint is extended, but the
+  /// outcome is [Unavailable] until the checkpoint is reset (LEASE-54).
   LeaseOutcome<Renewal> renew(long id) {
     synchronized (this) {
       if (!primary) {
@@ -391,9 +397,9 @@ public final class Lessor implements LeaseListener {
         return new Unavailable<>(RpcError.TIMEOUT);
       }
       long ttl = deadline.lease.ttlSeconds();
-      // A deposed leader may renew the lease later than this, until its election timeout ends.
-      // So a renewal does not take back the extra time that the promotion gave for that.
-      deadline.expiryNanos = now + Math.max(ttl * NANOS, deadline.expiryNanos - now);
+      // A deposed leader can still renew the lease until its election timeout ends. The promotion
+      // added extra time to cover that, so a renewal must not shorten the deadline.
+      deadline.expiryNanos = now + Math.max(ttl * NANOS_PER_SECOND, deadline.expiryNanos - now);
       deadline.extended = false;
       deadline.provisional = false;
       boolean needsReset = checkpoints.renewed(deadline, now);
@@ -401,13 +407,13 @@ public final class Lessor implements LeaseListener {
         return new Found<>(new Renewal(ttl, now));
       }
     }
-    resetDue.run();
+    resetListener.run();
     return new Unavailable<>(RpcError.TIMEOUT);
   }
 
-  /// A lease as its time-to-live is asked for.
+  /// The result of a time-to-live query.
   ///
-  /// @param remainingSeconds until expiry, truncated; not positive when overdue (LEASE-62)
+  /// @param remainingSeconds the time until expiry, truncated; 0 or less if overdue (LEASE-62)
   public record TimeToLive(
       boolean primary,
       boolean found,
@@ -415,28 +421,28 @@ public final class Lessor implements LeaseListener {
       long remainingSeconds,
       List<ByteString> keys) {}
 
-  /// How long a lease lives, and its keys if asked for. Any thread.
+  /// Returns the time to live of a lease, and its keys if `withKeys` is set.
   public TimeToLive timeToLive(long id, boolean withKeys) {
-    boolean nowPrimary;
+    boolean isPrimary;
     LeaseDeadline deadline;
     long remaining = -1;
     synchronized (this) {
-      nowPrimary = primary;
+      isPrimary = primary;
       deadline = deadlines.get(id);
       if (deadline != null) {
-        // The client may rely on this answer.
+        // The client may rely on this response, so the deadline must not be shortened later.
         deadline.provisional = false;
-        remaining = (deadline.expiryNanos - nanoClock.getAsLong()) / NANOS;
+        remaining = (deadline.expiryNanos - nanoClock.getAsLong()) / NANOS_PER_SECOND;
       }
     }
     if (deadline == null) {
-      return new TimeToLive(nowPrimary, !nowPrimary && leases.exists(id), 0, -1, List.of());
+      return new TimeToLive(isPrimary, !isPrimary && leases.exists(id), 0, -1, List.of());
     }
     List<ByteString> keys = withKeys ? leases.keys(id) : List.of();
     return new TimeToLive(true, true, deadline.lease.ttlSeconds(), remaining, keys);
   }
 
-  /// All ids; the primary sorts them by remaining time (LEASE-70). Any thread.
+  /// Returns the IDs of all leases. The primary sorts them by remaining time (LEASE-70).
   public List<Long> ids() {
     synchronized (this) {
       if (primary) {

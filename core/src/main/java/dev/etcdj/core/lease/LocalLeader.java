@@ -12,22 +12,23 @@ import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Consumer;
 
 /// Renews leases and reports their time to live on the leader, for its own clients and for other
-/// members (LEASE-50..54, LEASE-61). It waits for no revoke and no checkpoint: the caller asks
-/// again. Any thread; never blocks.
+/// members (LEASE-50..54, LEASE-61). It does not wait for a pending revoke or checkpoint reset; the
+/// caller retries instead. Thread-safe and non-blocking.
 public final class LocalLeader implements LeaseLeader {
   private final Lessor lessor;
   private final LeadershipCheck leadership;
   private final CommittedWait committed;
-  private final boolean fast;
+  private final boolean fastKeepAlive;
   private final LongAdder renewed = new LongAdder();
 
-  /// @param fast whether a known lease is renewed before the committed entries are applied
+  /// @param fastKeepAlive whether a known lease is renewed without waiting for the committed
+  ///     entries to be applied
   public LocalLeader(
-      Lessor lessor, LeadershipCheck leadership, CommittedWait committed, boolean fast) {
+      Lessor lessor, LeadershipCheck leadership, CommittedWait committed, boolean fastKeepAlive) {
     this.lessor = lessor;
     this.leadership = leadership;
     this.committed = committed;
-    this.fast = fast;
+    this.fastKeepAlive = fastKeepAlive;
   }
 
   @Override
@@ -35,10 +36,11 @@ public final class LocalLeader implements LeaseLeader {
     renewAll(List.of(id), outcomes -> done.accept(outcomes.getFirst()));
   }
 
-  /// @param done gets the outcomes in the order of `ids`
+  /// @param done receives the outcomes in the order of `ids`
   void renewAll(List<Long> ids, Consumer<List<LeaseOutcome<Renewal>>> done) {
     if (leadership.needsQuorum()) {
-      // Only the response depends on the quorum. The leases must not expire during that round.
+      // The leases are extended first, so that they do not expire during the read-index round. Only
+      // the response has to wait for the quorum.
       var _ = extend(ids);
     }
     leadership.confirm(
@@ -51,24 +53,24 @@ public final class LocalLeader implements LeaseLeader {
   private void renewConfirmed(List<Long> ids, Consumer<List<LeaseOutcome<Renewal>>> done) {
     List<LeaseOutcome<Renewal>> outcomes = extend(ids);
     if (outcomes.stream().noneMatch(this::needsApply)) {
-      done.accept(counted(outcomes));
+      done.accept(countRenewals(outcomes));
       return;
     }
     committed.await(
-        () -> done.accept(counted(extend(ids))),
+        () -> done.accept(countRenewals(extend(ids))),
         _ -> {
           outcomes.replaceAll(
               outcome ->
                   needsApply(outcome)
                       ? new Unavailable<>(RpcError.TIMEOUT_WAIT_APPLIED_INDEX)
                       : outcome);
-          done.accept(counted(outcomes));
+          done.accept(countRenewals(outcomes));
         });
   }
 
   /// A follower may have acknowledged a grant that this member has not applied yet (LEASE-50).
   private boolean needsApply(LeaseOutcome<Renewal> outcome) {
-    return !fast || outcome instanceof NotFound;
+    return !fastKeepAlive || outcome instanceof NotFound;
   }
 
   private List<LeaseOutcome<Renewal>> extend(List<Long> ids) {
@@ -79,7 +81,7 @@ public final class LocalLeader implements LeaseLeader {
     return outcomes;
   }
 
-  private List<LeaseOutcome<Renewal>> counted(List<LeaseOutcome<Renewal>> outcomes) {
+  private List<LeaseOutcome<Renewal>> countRenewals(List<LeaseOutcome<Renewal>> outcomes) {
     for (LeaseOutcome<Renewal> outcome : outcomes) {
       if (outcome instanceof Found) {
         renewed.increment();

@@ -6,27 +6,27 @@ import java.util.List;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/// How long leases had left when a leader stepped down.
+/// The remaining times of the leases when a leader stepped down.
 ///
 /// On the wire, each field is a big-endian `long`:
 /// ```
 /// cluster id | term | applied index | (lease id | remaining nanos)*
 /// ```
 ///
-/// No lease has the ID 0. A pair with that ID says that the leases after it are extended. Release
-/// 0.2.0 skips the pair, as it does any unknown lease.
+/// No lease has the ID 0. A pair with that ID is a separator: the leases after it are `extended`.
+/// Release 0.2.0 skips the separator, as it skips any unknown lease.
 ///
-/// @param term in which the sender led
-/// @param appliedIndex the sender knew of all grants and revokes up to this index
+/// @param term the term in which the sender was the leader
+/// @param appliedIndex the sender had applied all grants and revokes up to this index
 record RemainingTimes(long term, long appliedIndex, List<Remaining> leases) {
-  /// So many fit into the 64 KiB of a request on the peer port.
+  /// The number of leases that fit into the 64 KiB limit of a request on the peer port.
   static final int MAX_PER_REQUEST = 4_000;
 
   private static final int HEADER_BYTES = 3 * Long.BYTES;
   private static final int LEASE_BYTES = 2 * Long.BYTES;
 
   /// @param nanos 0 for a lease that is overdue
-  /// @param extended whether a transfer has added time since the last renewal
+  /// @param extended whether a leader transfer has added time since the last renewal
   record Remaining(long id, long nanos, boolean extended) {}
 
   /// Encodes up to [#MAX_PER_REQUEST] leases, starting at position `from`.

@@ -15,10 +15,11 @@ import java.util.function.LongSupplier;
 
 /// Forwards keepalives and time-to-live queries to the leader of one term (LEASE-55, LEASE-92).
 ///
-/// Keepalives wait for one of a few requests, which names each of their leases once. A leader
-/// without the batch route gets a request for each lease, and those share a few connections.
+/// Only a few requests are in flight at a time. Keepalives queue up meanwhile and are sent as a
+/// batch, which lists each lease once. A leader without the batch route gets one request per lease,
+/// and those requests share a few connections.
 ///
-/// Any thread. The callers bound the queue: a client stream limits its pending keepalives.
+/// Thread-safe. The callers limit the queue: each client stream limits its pending keepalives.
 final class RemoteLeader implements LeaseLeader {
   enum Route {
     BATCH(LeaseRoutes.BATCH, LeaseMessages.MAX_BATCH_LEASES, 4),
@@ -35,10 +36,11 @@ final class RemoteLeader implements LeaseLeader {
     }
   }
 
-  /// The keepalives of one lease. A client repeats those that are late.
-  private record Waiters(long id, List<Consumer<LeaseOutcome<Renewal>>> all) {
+  /// The queued keepalives of one lease. There can be several, because a client sends another
+  /// keepalive when a response is late.
+  private record Waiters(long id, List<Consumer<LeaseOutcome<Renewal>>> callbacks) {
     void accept(LeaseOutcome<Renewal> outcome) {
-      all.forEach(waiter -> waiter.accept(outcome));
+      callbacks.forEach(callback -> callback.accept(outcome));
     }
   }
 
@@ -48,8 +50,8 @@ final class RemoteLeader implements LeaseLeader {
   private final LeaseRenewals.Limits limits;
   private final LongSupplier nanoClock;
 
-  /// Whoever removes a call from this set gives it its response.
-  private final Set<PeerCalls.Answer> open = ConcurrentHashMap.newKeySet();
+  /// The calls that await a response. The thread that removes a call from this set completes it.
+  private final Set<PeerCalls.Answer> pendingCalls = ConcurrentHashMap.newKeySet();
 
   @GuardedBy("this")
   private final SequencedMap<Long, Waiters> queue = new LinkedHashMap<>();
@@ -77,34 +79,34 @@ final class RemoteLeader implements LeaseLeader {
     return term == leaderTerm && urls.equals(leaderUrls);
   }
 
-  /// Fails the open calls, so that a leader that hangs does not keep them from its successor.
+  /// Fails the pending calls, so that they are retried on the new leader even if the old one hangs.
   void abandonCalls() {
-    for (PeerCalls.Answer call : List.copyOf(open)) {
-      end(call, 0, new byte[0]);
+    for (PeerCalls.Answer call : List.copyOf(pendingCalls)) {
+      complete(call, 0, new byte[0]);
     }
   }
 
   @Override
   public void renew(long id, Consumer<LeaseOutcome<Renewal>> done) {
     synchronized (this) {
-      queue.computeIfAbsent(id, _ -> new Waiters(id, new ArrayList<>(1))).all().add(done);
+      queue.computeIfAbsent(id, _ -> new Waiters(id, new ArrayList<>(1))).callbacks().add(done);
     }
     sendQueued();
   }
 
   private void sendQueued() {
     while (true) {
-      Route by;
+      Route usedRoute;
       List<Waiters> leases;
       synchronized (this) {
         if (queue.isEmpty() || inFlight >= route.maxInFlight) {
           return;
         }
         inFlight++;
-        by = route;
+        usedRoute = route;
         leases = take(route.maxLeases);
       }
-      send(by, leases);
+      send(usedRoute, leases);
     }
   }
 
@@ -116,49 +118,51 @@ final class RemoteLeader implements LeaseLeader {
     return taken;
   }
 
-  private void send(Route by, List<Waiters> leases) {
+  private void send(Route usedRoute, List<Waiters> leases) {
     List<Long> ids = leases.stream().map(Waiters::id).toList();
     long sentNanos = nanoClock.getAsLong();
     post(
-        by.path,
-        by == Route.BATCH
+        usedRoute.path,
+        usedRoute == Route.BATCH
             ? LeaseMessages.batch(ids)
             : LeaseMessages.keepAliveRequest(ids.getFirst()),
         // A leader of release 0.4.0 may hold a batch for one election timeout.
         2 * limits.electionTimeoutNanos(),
         (status, body) -> {
-          if (by == Route.BATCH && status == 404) {
+          if (usedRoute == Route.BATCH && status == 404) {
             useEtcdRoute(leases);
             sendQueued();
             return;
           }
           List<LeaseOutcome<Renewal>> outcomes =
-              by == Route.BATCH
+              usedRoute == Route.BATCH
                   ? LeaseMessages.batchOutcomes(status, body, ids.size(), sentNanos)
                   : List.of(LeaseMessages.keepAliveOutcome(status, body, sentNanos));
-          List<Waiters> stranded = ended(status);
+          List<Waiters> abandoned = onBatchCompleted(status);
           for (int i = 0; i < leases.size(); i++) {
             leases.get(i).accept(outcomes.get(i));
           }
-          stranded.forEach(waiters -> waiters.accept(new Unavailable<>(RpcError.TIMEOUT)));
+          abandoned.forEach(waiters -> waiters.accept(new Unavailable<>(RpcError.TIMEOUT)));
           sendQueued();
         });
   }
 
-  /// The leases go first, because a stream responds in order.
+  /// Switches to etcd's route. The refused leases return to the front of the queue, because a
+  /// stream sends its responses in order.
   private synchronized void useEtcdRoute(List<Waiters> refused) {
     inFlight--;
     route = Route.ETCD;
     for (Waiters lease : refused.reversed()) {
       Waiters later = queue.putFirst(lease.id(), lease);
       if (later != null) {
-        lease.all().addAll(later.all());
+        lease.callbacks().addAll(later.callbacks());
       }
     }
   }
 
-  /// @return the queued keepalives if the leader did not respond, because another may lead by now
-  private synchronized List<Waiters> ended(int status) {
+  /// @return the queued keepalives if the leader did not respond. The caller fails them, because
+  ///     the leader may have changed
+  private synchronized List<Waiters> onBatchCompleted(int status) {
     inFlight--;
     return status == 0 ? take(Integer.MAX_VALUE) : List.of();
   }
@@ -169,18 +173,19 @@ final class RemoteLeader implements LeaseLeader {
     post(
         LeaseRoutes.INTERNAL,
         LeaseMessages.timeToLiveRequest(id, withKeys),
-        // The keys may be many. The other half is for an attempt on another connection.
+        // A response with many keys takes long. The other half of the timeout is left for a retry
+        // on another connection.
         limits.timeoutNanos() / 2,
         (status, body) -> done.accept(LeaseMessages.timeToLiveOutcome(status, body)));
   }
 
   private void post(String path, byte[] request, long timeoutNanos, PeerCalls.Answer call) {
-    open.add(call);
-    calls.post(urls, path, request, timeoutNanos, (status, body) -> end(call, status, body));
+    pendingCalls.add(call);
+    calls.post(urls, path, request, timeoutNanos, (status, body) -> complete(call, status, body));
   }
 
-  private void end(PeerCalls.Answer call, int status, byte[] body) {
-    if (open.remove(call)) {
+  private void complete(PeerCalls.Answer call, int status, byte[] body) {
+    if (pendingCalls.remove(call)) {
       call.done(status, body);
     }
   }

@@ -1,7 +1,7 @@
 package dev.etcdj.core.lease;
 
-/// The promise that a lease lives for `ttlSeconds` from `sinceNanos` on.
+/// A guarantee that a lease lives for `ttlSeconds` after `sinceNanos`.
 ///
 /// @param ttlSeconds the granted TTL, which is positive
-/// @param sinceNanos a reading of this member's clock that is not later than the renewal
+/// @param sinceNanos a time on this member's clock that is not later than the renewal
 public record Renewal(long ttlSeconds, long sinceNanos) {}

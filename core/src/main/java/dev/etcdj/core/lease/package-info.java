@@ -5,11 +5,11 @@
 /// (forwards), [LeaseRoutes], [LocalLeader], [LeadershipCheck] and [Lessor] (the deadlines).
 ///
 /// Then read [LeaseExpirer] (proposes an ordinary revoke), [LeaseHandOver] (sends the remaining
-/// times to the next leader), `CheckpointSchedule` and [LeaseCheckpointer] (keep them in the log,
-/// for a leader that dies).
+/// times to the next leader), `CheckpointSchedule` and [LeaseCheckpointer] (write the remaining
+/// times to the log, in case the leader crashes).
 ///
-/// Renewals run on the caller's event loop. Retries and expiry start on the `timers` thread.
-/// Nothing blocks.
+/// Renewals run on the caller's event loop. Retries and expiry start on the `timers` thread. No
+/// method blocks.
 @NullMarked
 package dev.etcdj.core.lease;
 
