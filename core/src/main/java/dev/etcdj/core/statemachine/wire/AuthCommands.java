@@ -9,12 +9,12 @@ import java.nio.charset.StandardCharsets;
 import java.util.Base64;
 import org.jspecify.annotations.Nullable;
 
-/// From wire messages to commands on users and roles, and the requests that carry a password's hash
-/// instead of the password.
+/// Converts protobuf requests into auth commands, and replaces the password in a request with its
+/// hash before the request is proposed.
 public final class AuthCommands {
   private AuthCommands() {}
 
-  /// The command in an entry, null when it is none on users and roles.
+  /// Returns the auth command in an entry, or null if the entry holds another kind of request.
   static @Nullable AuthCommand of(InternalRaftRequest request) {
     if (request.hasAuthenticate()) {
       var login = request.getAuthenticate();
@@ -26,11 +26,11 @@ public final class AuthCommands {
     } else if (request.hasAuthStatus()) {
       return new AuthCommand.Status();
     }
-    AuthCommand onUser = onUser(request);
-    return onUser != null ? onUser : onRole(request);
+    AuthCommand userCommand = userCommand(request);
+    return userCommand != null ? userCommand : roleCommand(request);
   }
 
-  private static @Nullable AuthCommand onUser(InternalRaftRequest request) {
+  private static @Nullable AuthCommand userCommand(InternalRaftRequest request) {
     if (request.hasAuthUserAdd()) {
       var add = request.getAuthUserAdd();
       return new AuthCommand.UserAdd(
@@ -54,7 +54,7 @@ public final class AuthCommands {
     return null;
   }
 
-  private static @Nullable AuthCommand onRole(InternalRaftRequest request) {
+  private static @Nullable AuthCommand roleCommand(InternalRaftRequest request) {
     if (request.hasAuthRoleAdd()) {
       return new AuthCommand.RoleAdd(request.getAuthRoleAdd().getName());
     } else if (request.hasAuthRoleDelete()) {
@@ -75,7 +75,7 @@ public final class AuthCommands {
     return null;
   }
 
-  /// In entries the hash's text is in base64.
+  /// Decodes a hash, which entries store as base64. Returns null if the text is not valid base64.
   private static @Nullable ByteString hash(String base64) {
     try {
       return ByteString.copyFrom(Base64.getDecoder().decode(base64));
@@ -88,16 +88,17 @@ public final class AuthCommands {
     return Base64.getEncoder().encodeToString(hash.getBytes(StandardCharsets.US_ASCII));
   }
 
-  /// The request as it is proposed (AUTH-10).
+  /// Returns the request to propose. It holds only the hash, so that no password reaches the WAL
+  /// (AUTH-10).
   ///
-  /// @param hash text of bcrypt, empty for a user without a password
+  /// @param hash the bcrypt hash as text; empty for a user without a password
   public static AuthUserAddRequest withHash(AuthUserAddRequest request, String hash) {
     return request.toBuilder().clearPassword().setHashedPassword(base64(hash)).build();
   }
 
-  /// The request as it is proposed (AUTH-15).
+  /// Returns the request to propose, with the hash instead of the password.
   ///
-  /// @param hash text of bcrypt, empty for an empty password
+  /// @param hash the bcrypt hash as text; empty for an empty password (AUTH-15)
   public static AuthUserChangePasswordRequest withHash(
       AuthUserChangePasswordRequest request, String hash) {
     return request.toBuilder().clearPassword().setHashedPassword(base64(hash)).build();

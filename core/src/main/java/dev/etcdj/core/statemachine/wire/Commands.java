@@ -24,14 +24,14 @@ import dev.etcdj.proto.status.RpcError;
 import java.util.ArrayList;
 import java.util.List;
 
-/// From wire messages to commands and the store's own terms.
+/// Converts protobuf requests into commands and into the store's request types.
 public final class Commands {
   private static final SortOrder[] ORDERS = SortOrder.values();
   private static final SortTarget[] TARGETS = SortTarget.values();
 
   private Commands() {}
 
-  /// A validated read. Numbers outside the enums are taken as the default.
+  /// Converts a validated range request. An unknown sort order or target is treated as the default.
   public static RangeQuery query(RangeRequest request) {
     int order = request.getSortOrderValue();
     int target = request.getSortTargetValue();
@@ -47,7 +47,6 @@ public final class Commands {
         .withCreateRevisions(request.getMinCreateRevision(), request.getMaxCreateRevision());
   }
 
-  /// A put.
   public static TxnOp.Put put(PutRequest request) {
     return new TxnOp.Put(
         request.getKey(),
@@ -58,12 +57,11 @@ public final class Commands {
         request.getIgnoreLease());
   }
 
-  /// A deletion.
   public static TxnOp.DeleteRange delete(DeleteRangeRequest request) {
     return new TxnOp.DeleteRange(request.getKey(), request.getRangeEnd(), request.getPrevKv());
   }
 
-  /// A transaction; [Command.Invalid] when an operation holds nothing (KV-78).
+  /// Converts a transaction. Returns [Command.Invalid] if one of its operations is empty (KV-78).
   public static Command txn(TxnRequest request) {
     if (hasEmptyOp(request)) {
       return new Command.Invalid(RpcError.KEY_NOT_FOUND.exception());
@@ -91,7 +89,7 @@ public final class Commands {
     return false;
   }
 
-  /// The store's form of a transaction of which every operation holds something.
+  /// Converts a transaction into the store's type. None of its operations may be empty.
   public static Txn convert(TxnRequest request) {
     List<TxnCompare> compares = new ArrayList<>(request.getCompareCount());
     for (var compare : request.getCompareList()) {
@@ -115,7 +113,7 @@ public final class Commands {
     return ops;
   }
 
-  /// The operand counts only if it is of the target's kind (KV-86).
+  /// An operand that does not match the compare's target is ignored (KV-86).
   private static TxnCompare compare(dev.etcdj.proto.etcdserverpb.Compare from) {
     Target target =
         switch (from.getTarget()) {
@@ -126,7 +124,7 @@ public final class Commands {
           case LEASE -> Target.LEASE;
           case UNRECOGNIZED -> Target.UNKNOWN;
         };
-    // A getter of another union member gives the default: 0 or no bytes.
+    // The getter of a `oneof` field that is not set returns the default: 0 or empty bytes.
     long number =
         switch (target) {
           case VERSION -> from.getVersion();
@@ -147,12 +145,12 @@ public final class Commands {
     return new TxnCompare(from.getKey(), from.getRangeEnd(), target, operator, number, value);
   }
 
-  /// Bytes a put counts against the quota (KV-121).
+  /// Returns the number of bytes that a put counts against the quota (KV-121).
   public static long cost(PutRequest put) {
     return RequestCost.ofPut(put.getKey().size(), put.getValue().size());
   }
 
-  /// As [RequestCost#of(Txn)], of a transaction that is not validated yet.
+  /// Returns the same cost as [RequestCost#of(Txn)], for a transaction that is not validated yet.
   public static long cost(TxnRequest request) {
     return Math.max(requestCost(request.getSuccessList()), requestCost(request.getFailureList()));
   }
@@ -169,7 +167,7 @@ public final class Commands {
     return cost;
   }
 
-  /// The request by which a member raises NOSPACE for itself.
+  /// Returns the request with which a member raises the NOSPACE alarm for itself.
   public static AlarmRequest activateNoSpace(long memberId) {
     return AlarmRequest.newBuilder()
         .setAction(AlarmRequest.AlarmAction.ACTIVATE)

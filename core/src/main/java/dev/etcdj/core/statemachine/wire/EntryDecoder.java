@@ -13,24 +13,26 @@ import dev.etcdj.proto.etcdserverpb.InternalRaftRequest;
 import dev.etcdj.proto.etcdserverpb.RequestHeader;
 import java.io.IOException;
 
-/// Reads normal entries' data, wire-form `InternalRaftRequest`.
+/// Decodes the data of a normal entry, which is a serialized `InternalRaftRequest`.
 public final class EntryDecoder {
-  /// Nested transactions go as deep as the operation limit lets them: two messages per level.
+  /// The protobuf recursion limit. Transactions can nest as deeply as the limit on operations
+  /// allows, and each level takes two messages.
   private static final int MAX_DEPTH = 1_000;
 
   private static final EntryHeader NO_HEADER = new EntryHeader(0, 0, AuthInfo.NONE);
 
-  /// Unknown fields take many times their length in the heap, and no command uses them.
+  /// Discards unknown fields: no command uses them, and they take many times their size on the
+  /// heap.
   private static final Parser<InternalRaftRequest> PARSER =
       DiscardUnknownFieldsParser.wrap(InternalRaftRequest.parser());
 
   private EntryDecoder() {}
 
-  /// The header of an entry, found without decoding the request.
+  /// Returns the header of an entry without decoding its request.
   public static EntryHeader header(byte[] data) throws IOException {
     CodedInputStream in = CodedInputStream.newInstance(data);
     long id = 0;
-    int request = 0;
+    int requestField = 0;
     EntryHeader header = NO_HEADER;
     while (!in.isAtEnd()) {
       int tag = in.readTag();
@@ -40,14 +42,14 @@ public final class EntryDecoder {
       } else if (field == InternalRaftRequest.HEADER_FIELD_NUMBER) {
         header = readHeader(in);
       } else {
-        request = field;
+        requestField = field;
         if (!in.skipField(tag)) {
           break;
         }
       }
     }
-    // The older place of the id wins.
-    return new EntryHeader(request, id == 0 ? header.requestId() : id, header.who());
+    // The legacy top-level ID field takes precedence over the ID in the header.
+    return new EntryHeader(requestField, id == 0 ? header.requestId() : id, header.who());
   }
 
   private static EntryHeader readHeader(CodedInputStream in) throws IOException {
@@ -69,14 +71,14 @@ public final class EntryDecoder {
       }
     }
     in.popLimit(limit);
-    boolean nobody = user.isEmpty() && authRevision == 0;
-    return new EntryHeader(0, id, nobody ? AuthInfo.NONE : new AuthInfo(user, authRevision));
+    boolean anonymous = user.isEmpty() && authRevision == 0;
+    return new EntryHeader(0, id, anonymous ? AuthInfo.NONE : new AuthInfo(user, authRevision));
   }
 
-  /// The command in an entry. Keys and values alias `data`.
+  /// Decodes the command in an entry. Its keys and values share memory with `data`.
   ///
-  /// @throws InvariantViolation for a command that this version cannot execute: going on would
-  ///     make this member differ from those that can
+  /// @throws InvariantViolation if this version cannot execute the command. Skipping it would make
+  ///     this member diverge from the members that can
   public static Command command(byte[] data) throws IOException {
     if (V2Requests.isV2(data)) {
       return V2Requests.command(data);
@@ -100,10 +102,10 @@ public final class EntryDecoder {
     } else if (request.hasLeaseCheckpoint()) {
       return Commands.checkpoint(request.getLeaseCheckpoint());
     }
-    return rare(request);
+    return rareCommand(request);
   }
 
-  private static Command rare(InternalRaftRequest request) {
+  private static Command rareCommand(InternalRaftRequest request) {
     if (request.hasAlarm()) {
       var alarm = request.getAlarm();
       return new Command.Alarm(alarm.getActionValue(), alarm.getMemberID(), alarm.getAlarmValue());
@@ -130,7 +132,8 @@ public final class EntryDecoder {
   }
 
   private static CodedInputStream input(byte[] data) {
-    // Protobuf aliases only input that it knows to be immutable; from a bare array it copies.
+    // Protobuf avoids copying only if it knows that the input is immutable. It always copies from a
+    // plain array.
     CodedInputStream in = UnsafeByteOperations.unsafeWrap(data).newCodedInput();
     in.enableAliasing(true);
     in.setRecursionLimit(MAX_DEPTH);

@@ -8,17 +8,17 @@ import dev.etcdj.proto.etcdserverpb.RequestHeader;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 
-/// Frames a request as a wire-form `InternalRaftRequest`. The request's own bytes are copied as
-/// the client sent them: they were parsed before, so they decode to the same on every member.
+/// Wraps a request in a serialized `InternalRaftRequest`. The request's bytes are copied as the
+/// client sent them. They have already been parsed once, so every member decodes the same request.
 public final class EntryEncoder {
   private EntryEncoder() {}
 
-  /// @param field number of the request's field in `InternalRaftRequest`
-  /// @param body wire form of the request
-  /// @param id of the request
-  /// @param who on whose behalf it is proposed
-  public static byte[] encode(int field, byte[] body, long id, AuthInfo who) {
-    int header = headerSize(id, who);
+  /// @param field the number of the request's field in `InternalRaftRequest`
+  /// @param body the serialized request
+  /// @param id the request ID
+  /// @param principal the user on whose behalf the request is proposed
+  public static byte[] encode(int field, byte[] body, long id, AuthInfo principal) {
+    int header = headerSize(id, principal);
     byte[] entry =
         new byte
             [CodedOutputStream.computeByteArraySize(field, body)
@@ -27,13 +27,13 @@ public final class EntryEncoder {
                 + header];
     CodedOutputStream out = CodedOutputStream.newInstance(entry);
     try {
-      // Ascending field numbers, as every other writer of entries has it.
+      // Fields are written in ascending order of their numbers, as all other writers of entries do.
       if (field < InternalRaftRequest.HEADER_FIELD_NUMBER) {
         out.writeByteArray(field, body);
       }
       out.writeTag(InternalRaftRequest.HEADER_FIELD_NUMBER, WireFormat.WIRETYPE_LENGTH_DELIMITED);
       out.writeUInt32NoTag(header);
-      writeHeader(out, id, who);
+      writeHeader(out, id, principal);
       if (field > InternalRaftRequest.HEADER_FIELD_NUMBER) {
         out.writeByteArray(field, body);
       }
@@ -44,28 +44,31 @@ public final class EntryEncoder {
     return entry;
   }
 
-  private static int headerSize(long id, AuthInfo who) {
+  private static int headerSize(long id, AuthInfo principal) {
     int size = id == 0 ? 0 : CodedOutputStream.computeUInt64Size(RequestHeader.ID_FIELD_NUMBER, id);
-    if (!who.user().isEmpty()) {
-      size += CodedOutputStream.computeStringSize(RequestHeader.USERNAME_FIELD_NUMBER, who.user());
+    if (!principal.user().isEmpty()) {
+      size +=
+          CodedOutputStream.computeStringSize(
+              RequestHeader.USERNAME_FIELD_NUMBER, principal.user());
     }
-    if (who.revision() != 0) {
+    if (principal.revision() != 0) {
       size +=
           CodedOutputStream.computeUInt64Size(
-              RequestHeader.AUTH_REVISION_FIELD_NUMBER, who.revision());
+              RequestHeader.AUTH_REVISION_FIELD_NUMBER, principal.revision());
     }
     return size;
   }
 
-  private static void writeHeader(CodedOutputStream out, long id, AuthInfo who) throws IOException {
+  private static void writeHeader(CodedOutputStream out, long id, AuthInfo principal)
+      throws IOException {
     if (id != 0) {
       out.writeUInt64(RequestHeader.ID_FIELD_NUMBER, id);
     }
-    if (!who.user().isEmpty()) {
-      out.writeString(RequestHeader.USERNAME_FIELD_NUMBER, who.user());
+    if (!principal.user().isEmpty()) {
+      out.writeString(RequestHeader.USERNAME_FIELD_NUMBER, principal.user());
     }
-    if (who.revision() != 0) {
-      out.writeUInt64(RequestHeader.AUTH_REVISION_FIELD_NUMBER, who.revision());
+    if (principal.revision() != 0) {
+      out.writeUInt64(RequestHeader.AUTH_REVISION_FIELD_NUMBER, principal.revision());
     }
   }
 }

@@ -2,9 +2,9 @@ package dev.etcdj.core.statemachine.wire;
 
 import dev.etcdj.core.statemachine.auth.AuthInfo;
 
-/// What an entry says besides its command.
+/// The metadata of an entry.
 ///
-/// @param request number of the command's field in `InternalRaftRequest`; 0 when there is none
-/// @param requestId chosen by the member that proposed it; 0 when there is none
-/// @param who on whose behalf it was proposed
+/// @param request the number of the command's field in `InternalRaftRequest`; 0 if there is none
+/// @param requestId the ID that the proposing member chose; 0 if there is none
+/// @param who the user on whose behalf the entry was proposed
 public record EntryHeader(int request, long requestId, AuthInfo who) {}

@@ -5,7 +5,7 @@ import dev.etcdj.proto.etcdserverpb.LeaseKeepAliveResponse;
 import dev.etcdj.proto.wire.WireMessage;
 import java.io.IOException;
 
-/// A `LeaseKeepAliveResponse` with a wire-form header.
+/// A `LeaseKeepAliveResponse` whose header is already serialized.
 ///
 /// @param ttlSeconds 0 when there is no such lease
 public record KeepAliveReply(byte[] header, long id, long ttlSeconds) implements WireMessage {

@@ -4,11 +4,11 @@ import com.google.protobuf.ByteString;
 import java.util.Map;
 import java.util.TreeMap;
 
-/// A set of keys made of half-open ranges; overlapping ones are merged, so that looking a key up
-/// costs O(log n) however many were added. Here a range end of one zero byte means just that, not
-/// "no end": the range is empty then (KV-77).
+/// A set of keys, stored as half-open ranges. Overlapping ranges are merged, so a lookup costs
+/// O(log n). A range end of one zero byte is taken literally and does not mean "no end", so such a
+/// range is empty (KV-77).
 public final class KeyRanges {
-  // End by start; ranges neither overlap nor touch.
+  // Maps the start of each range to its end. The ranges neither overlap nor touch.
   private final TreeMap<ByteString, ByteString> endByStart = new TreeMap<>(KeyRanges::compare);
 
   /// Adds [key, end), or `key` alone when `end` is empty.
@@ -50,20 +50,20 @@ public final class KeyRanges {
     return compare(a, b) >= 0 ? a : b;
   }
 
-  /// The least key after `key`.
+  /// Returns the smallest key that is greater than `key`.
   public static ByteString after(ByteString key) {
     byte[] next = new byte[key.size() + 1];
     key.copyTo(next, 0);
     return ByteString.copyFrom(next);
   }
 
-  /// As unsigned bytes (KV-7).
+  /// Compares two keys as unsigned bytes (KV-7).
   public static int compare(ByteString a, ByteString b) {
     int length = Math.min(a.size(), b.size());
     for (int i = 0; i < length; i++) {
-      int byByte = (a.byteAt(i) & 0xff) - (b.byteAt(i) & 0xff);
-      if (byByte != 0) {
-        return byByte;
+      int difference = (a.byteAt(i) & 0xff) - (b.byteAt(i) & 0xff);
+      if (difference != 0) {
+        return difference;
       }
     }
     return a.size() - b.size();

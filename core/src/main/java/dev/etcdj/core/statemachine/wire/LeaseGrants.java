@@ -7,12 +7,12 @@ import dev.etcdj.proto.etcdserverpb.InternalRaftRequest;
 import dev.etcdj.proto.etcdserverpb.LeaseGrantRequest;
 import java.io.IOException;
 
-/// Lets the proposer of a grant decide its TTL, so that members with unequal election timeouts
+/// Lets the proposer of a grant decide its TTL, so that members with different election timeouts
 /// store the same lease (LEASE-13).
 ///
-/// The proposer raises the TTL to its minimum, and marks the request with field 1000, which etcd
-/// and releases before 0.5.0 skip. The mark is needed because their own entries hold the TTL that
-/// the client asked for, while their response has the raised one.
+/// The proposer raises the TTL to its own minimum, and sets field 1000 of the request as a flag.
+/// etcd and releases before 0.5.0 ignore that field. The flag is needed because their entries hold
+/// the TTL that the client requested, while their responses report the raised TTL.
 public final class LeaseGrants {
   private static final int TTL_DECIDED_FIELD_NUMBER = 1000;
 
@@ -26,7 +26,7 @@ public final class LeaseGrants {
 
   /// Returns the request to propose.
   ///
-  /// @param ttlSeconds as the client asked for it
+  /// @param ttlSeconds the TTL that the client requested
   /// @param minTtlSeconds the proposer's minimum
   public static LeaseGrantRequest decide(long id, long ttlSeconds, long minTtlSeconds) {
     return LeaseGrantRequest.newBuilder()
@@ -36,8 +36,8 @@ public final class LeaseGrants {
         .build();
   }
 
-  /// Whether an entry's grant has the mark. It reads the bytes, because [EntryDecoder] discards
-  /// unknown fields.
+  /// Whether the grant in an entry has the flag. It reads the raw bytes, because [EntryDecoder]
+  /// discards unknown fields.
   static boolean isTtlDecided(byte[] entry) throws IOException {
     CodedInputStream in = CodedInputStream.newInstance(entry);
     if (!skipTo(InternalRaftRequest.LEASE_GRANT_FIELD_NUMBER, in)) {

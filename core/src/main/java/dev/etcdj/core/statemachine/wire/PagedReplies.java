@@ -8,21 +8,22 @@ import dev.etcdj.proto.wire.WireMessage;
 import java.io.IOException;
 import java.util.List;
 
-/// Responses of reads that are read from the store while they are written, a page at a time. Each
-/// can be written again. Writing throws an `EtcdException` if a compaction passes its revision.
+/// Builds read responses that fetch their key-values from the store, one page at a time, while they
+/// are serialized. A response can be serialized more than once. Serializing throws an
+/// `EtcdException` if the response's revision has been compacted meanwhile.
 public final class PagedReplies {
   private PagedReplies() {}
 
   /// A response, and the ranges that it reads.
   public record Reply(WireMessage message, List<PagedRange> ranges) {
-    /// The most heap that it holds while it is written.
+    /// The maximum heap memory that the response uses while it is serialized.
     public long heapBytes() {
       return ranges.stream().mapToLong(PagedRange::sortedBytes).sum()
           + ranges.stream().mapToLong(PagedRange::maxPageBytes).max().orElse(0);
     }
   }
 
-  /// A `RangeResponse`.
+  /// Returns a `RangeResponse`.
   public static Reply range(byte[] header, PagedRange range) {
     return new Reply(message(header, range), List.of(range));
   }
@@ -35,7 +36,7 @@ public final class PagedReplies {
     return new Range(header, range, Replies.capped(size));
   }
 
-  /// A `TxnResponse`.
+  /// Returns a `TxnResponse`.
   public static Reply txn(byte[] header, PagedRange.Txn txn) {
     return new Reply(
         new Replies.Txn(

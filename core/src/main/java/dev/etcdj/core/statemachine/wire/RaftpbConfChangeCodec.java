@@ -13,8 +13,8 @@ import dev.etcdj.raft.log.Entry;
 import dev.etcdj.raft.log.EntryType;
 import java.util.List;
 
-/// Configuration changes as etcd logs them: raftpb.ConfChange for single steps,
-/// raftpb.ConfChangeV2 for joint ones (RAFT-171). Only fields that differ from zero are written.
+/// Encodes configuration changes in etcd's log format: `raftpb.ConfChange` for a single step, and
+/// `raftpb.ConfChangeV2` for a joint change (RAFT-171). Fields with a zero value are omitted.
 public final class RaftpbConfChangeCodec implements ConfChangeCodec {
   @Override
   public Bytes encode(ConfChange change) {

@@ -18,16 +18,16 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// Responses of the KV service, put together from wire-form pieces. Headers are wire-form too. Each
-/// knows its size from the start.
+/// The responses of the KV service, assembled from headers and key-values that are already
+/// serialized. The size of a response is known without serializing it.
 public final class Replies {
   private Replies() {}
 
-  /// A `RangeResponse`; without `header` in the chunks of a stream before the last (KV-56).
+  /// A `RangeResponse`. In a range stream, only the last chunk has a `header` (KV-56).
   public record Range(
       byte @Nullable [] header, List<byte[]> kvs, boolean more, long count, int size)
       implements WireMessage {
-    /// A page that was read as `kvs`.
+    /// Creates a response for the serialized key-values in `kvs`, and computes its size.
     public Range(byte @Nullable [] header, List<byte[]> kvs, boolean more, long count) {
       this(header, kvs, more, count, size(header, kvs, more, count));
     }
@@ -66,8 +66,8 @@ public final class Replies {
     }
   }
 
-  /// A `RangeResponse` of what is still in the store: written while `range` is open. Its size may
-  /// be asked for at any time.
+  /// A `RangeResponse` that copies its key-values directly from the store. It must be serialized
+  /// while `range` is open. Its size is available at any time.
   public record RangeInPlace(byte[] header, RangeView range, int size) implements WireMessage {
     public RangeInPlace(byte[] header, RangeView range) {
       this(header, range, size(header, range));
@@ -115,7 +115,8 @@ public final class Replies {
     writeInt64(out, RangeResponse.COUNT_FIELD_NUMBER, count);
   }
 
-  /// The send limit of every gRPC peer (LIM-3); checked by the caller, who can answer.
+  /// Caps a size at the largest message that gRPC can send (LIM-3). The caller checks for this
+  /// value, because it can respond with an error.
   static int capped(long size) {
     return (int) Math.min(size, Integer.MAX_VALUE);
   }
@@ -180,7 +181,8 @@ public final class Replies {
       this(header, result.succeeded(), wrap(result.responses()));
     }
 
-    /// Of what is still in the store: written while `txn` is open.
+    /// Creates a response that copies its key-values directly from the store. It must be serialized
+    /// while `txn` is open.
     public Txn(byte[] header, TxnView txn) {
       this(header, txn.succeeded(), txn.ranges().stream().map(Txn::inPlace).toList());
     }
@@ -256,7 +258,7 @@ public final class Replies {
     }
   }
 
-  /// A message that holds one other message: a `ResponseOp`, a `RangeStreamResponse`.
+  /// A message that wraps one other message: a `ResponseOp` or a `RangeStreamResponse`.
   public record Wrapped(int field, WireMessage inner) implements WireMessage {
     /// One chunk of a `RangeStream`.
     public static Wrapped chunk(Range range) {

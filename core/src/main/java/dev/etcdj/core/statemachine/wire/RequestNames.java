@@ -2,11 +2,11 @@ package dev.etcdj.core.statemachine.wire;
 
 import dev.etcdj.proto.etcdserverpb.InternalRaftRequest;
 
-/// What etcd's metrics and logs call the requests that go through the log.
+/// The names that etcd's metrics and logs use for the requests that go through Raft.
 public final class RequestNames {
   private RequestNames() {}
 
-  /// @param field number of the request in `InternalRaftRequest`
+  /// @param field the number of the request's field in `InternalRaftRequest`
   public static String of(int field) {
     return switch (field) {
       case InternalRaftRequest.RANGE_FIELD_NUMBER -> "Range";

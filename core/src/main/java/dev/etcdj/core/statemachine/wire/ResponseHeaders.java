@@ -6,9 +6,10 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.function.LongSupplier;
 
-/// Makes response headers (KV-10). The two ids never change and are encoded once.
+/// Builds response headers (KV-10). The cluster ID and member ID never change, so they are encoded
+/// only once.
 public final class ResponseHeaders {
-  /// An empty header that is present: nested transactions have it (KV-13).
+  /// A header that is present but empty, as in the response to a nested transaction (KV-13).
   static final byte[] EMPTY = new byte[0];
 
   private final long clusterId;
@@ -16,13 +17,14 @@ public final class ResponseHeaders {
   private final LongSupplier term;
   private final byte[] ids;
 
-  /// The watchers of one change get the same header, and so do the reads between two changes.
-  /// Shared by all threads without a lock: any value will do.
+  /// Caches the last header, because all watchers of one change get the same header, and so do all
+  /// reads between two changes. Threads share this field without a lock: a stale value only causes
+  /// a cache miss.
   private Encoded last = new Encoded(-1, -1, EMPTY);
 
   private record Encoded(long revision, long term, byte[] header) {}
 
-  /// @param term the term to report, read anew for each header
+  /// @param term supplies the term to report; it is called for each header
   public ResponseHeaders(long clusterId, long memberId, LongSupplier term) {
     this.clusterId = clusterId;
     this.memberId = memberId;
@@ -35,18 +37,18 @@ public final class ResponseHeaders {
             .toByteArray();
   }
 
-  /// Wire form of a header; read only.
+  /// Returns a serialized header. The array is shared, so the caller must not modify it.
   public byte[] encode(long revision) {
-    long now = term.getAsLong();
-    Encoded known = last;
-    if (known.revision != revision || known.term != now) {
-      known = new Encoded(revision, now, encode(ids, revision, now));
-      last = known;
+    long currentTerm = term.getAsLong();
+    Encoded cached = last;
+    if (cached.revision != revision || cached.term != currentTerm) {
+      cached = new Encoded(revision, currentTerm, encode(ids, revision, currentTerm));
+      last = cached;
     }
-    return known.header;
+    return cached.header;
   }
 
-  /// Wire form of a header that holds a revision only (KV-13).
+  /// Returns a serialized header with only a revision, for an operation in a transaction (KV-13).
   static byte[] revisionOnly(long revision) {
     return encode(EMPTY, revision, 0);
   }
@@ -75,7 +77,7 @@ public final class ResponseHeaders {
     return header;
   }
 
-  /// A header as a message; revision 0 for calls that report none (KV-14).
+  /// Returns a header as a protobuf message. Calls that report no revision pass 0 (KV-14).
   public ResponseHeader message(long revision) {
     return ResponseHeader.newBuilder()
         .setClusterId(clusterId)

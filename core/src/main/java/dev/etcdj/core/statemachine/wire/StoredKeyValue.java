@@ -7,11 +7,11 @@ import dev.etcdj.proto.mvccpb.KeyValue;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 
-/// Reads single fields of a value as the store holds it, a wire-form `KeyValue`.
+/// Reads individual fields of a stored value, which is a serialized `KeyValue`.
 public final class StoredKeyValue {
   private StoredKeyValue() {}
 
-  /// The key in `kv`.
+  /// Returns the key in `kv`.
   public static ByteString key(byte[] kv) {
     CodedInputStream in = CodedInputStream.newInstance(kv);
     try {

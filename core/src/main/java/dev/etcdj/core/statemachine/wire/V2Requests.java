@@ -29,8 +29,8 @@ public final class V2Requests {
 
   private V2Requests() {}
 
-  /// Whether the entry is a v2 request. Each begins with its id and its method, and a v3 request
-  /// has no field with the method's number.
+  /// Whether the entry is a v2 request. A v2 request begins with its ID and its method, and no v3
+  /// request uses the field number of the method.
   public static boolean isV2(byte[] data) throws IOException {
     if (data.length == 0 || data[0] != ID_TAG) {
       return false;
@@ -39,7 +39,7 @@ public final class V2Requests {
     return in.skipField(in.readTag()) && WireFormat.getTagFieldNumber(in.readTag()) == METHOD;
   }
 
-  /// @throws InvariantViolation for a request of a client of the v2 API
+  /// @throws InvariantViolation if the entry holds a client's request to the v2 API
   static Command command(byte[] data) throws IOException {
     UnknownFieldSet fields = UnknownFieldSet.parseFrom(data);
     String method = text(fields, METHOD);

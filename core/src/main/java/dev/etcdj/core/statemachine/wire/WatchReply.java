@@ -10,7 +10,7 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 
-/// A `WatchResponse` put together from events that are encoded once for all watchers.
+/// A `WatchResponse` assembled from events that are encoded once for all watchers.
 public record WatchReply(
     byte[] header,
     long watchId,
@@ -57,7 +57,7 @@ public record WatchReply(
                 events));
   }
 
-  /// What `message` says, with the header that goes with it.
+  /// Converts `message` into a response with the matching header.
   public static WatchReply of(ResponseHeaders headers, WatchMessage message) {
     return switch (message) {
       case WatchMessage.Events events ->
@@ -100,7 +100,7 @@ public record WatchReply(
               true,
               cancelled.reason().getBytes(StandardCharsets.UTF_8),
               0);
-      // Its header carries no revision (WATCH-33).
+      // The header of this response has revision 0 (WATCH-33).
       case WatchMessage.Compacted compacted ->
           control(
               headers.encode(0),
@@ -145,7 +145,7 @@ public record WatchReply(
       List<EncodedEvent> events) {
     int size = Replies.bytesSize(WatchResponse.HEADER_FIELD_NUMBER, header);
     size += Replies.int64Size(WatchResponse.WATCH_ID_FIELD_NUMBER, watchId);
-    // Each flag: a one-byte tag and one byte.
+    // Each flag takes two bytes: one for the tag and one for the value.
     size += (created ? 2 : 0) + (canceled ? 2 : 0) + (fragment ? 2 : 0);
     size += Replies.int64Size(WatchResponse.COMPACT_REVISION_FIELD_NUMBER, compactRevision);
     if (reason.length > 0) {
