@@ -1,4 +1,4 @@
 package dev.etcdj.core.login;
 
-/// The two ways in which a caller proves its identity.
+/// Verifies the two kinds of credentials that a client can present: passwords and tokens.
 public record Credentials(Passwords passwords, TokenProvider tokens) {}

@@ -21,60 +21,61 @@ import javax.crypto.Mac;
 import javax.crypto.spec.SecretKeySpec;
 import org.jspecify.annotations.Nullable;
 
-/// Hashes and checks passwords with bcrypt, which takes tens of milliseconds on purpose, on threads
-/// of its own.
+/// Hashes and verifies passwords with bcrypt. bcrypt takes tens of milliseconds by design, so it
+/// runs on a separate executor.
 ///
-/// A password that was right is remembered as long as the user's hash stays the same, as a digest
-/// under a key that only this process has: a client that logs in again and again costs a
-/// microsecond. Equal checks at the same time are one.
+/// A successful check is cached, and stays valid as long as the user's hash does not change. The
+/// cache holds only an HMAC, whose key never leaves this process. A repeated login therefore costs
+/// about a microsecond. Identical concurrent checks share one bcrypt run.
 ///
-/// At the limits callers are refused with "too many requests": when the executor is full, and for
-/// each user beyond so many passwords under check, so that guessing at one user keeps nobody else
-/// waiting.
+/// A request is refused with "too many requests" if the executor is full, or if too many checks for
+/// the same user are in flight. The second limit keeps password guessing against one user from
+/// delaying the other users.
 public final class Passwords {
-  /// bcrypt looks at no more bytes.
+  /// bcrypt uses only this many bytes of a password.
   private static final int MAX_BYTES = 72;
 
   private static final int SALT_BYTES = 16;
   private static final int DEFAULT_COST = 10;
   private static final int MAX_CHECKS_PER_USER = 4;
-  private static final int MAX_REMEMBERED = 10_000;
+  private static final int MAX_CACHED = 10_000;
 
   private final int cost;
   private final Executor executor;
   private final Consumer<byte[]> random;
   private final SecretKeySpec digestKey;
 
-  /// Digests of what was right, the latest used last.
+  /// An LRU cache of the digests of successful checks.
   @GuardedBy("this")
-  private final Map<ByteString, Boolean> remembered =
+  private final Map<ByteString, Boolean> verified =
       new LinkedHashMap<>(16, 0.75f, true) {
         private static final long serialVersionUID = 1L;
 
         @Override
         protected boolean removeEldestEntry(Map.Entry<ByteString, Boolean> eldest) {
-          return size() > MAX_REMEMBERED;
+          return size() > MAX_CACHED;
         }
       };
 
-  /// Who waits for which check.
+  /// The callbacks that wait for each check in flight, by digest.
   @GuardedBy("this")
-  private final Map<ByteString, List<Consumer<Outcome>>> underWay = new HashMap<>();
+  private final Map<ByteString, List<Consumer<Outcome>>> inFlight = new HashMap<>();
 
   @GuardedBy("this")
   private final Map<String, Integer> checksByUser = new HashMap<>();
 
-  /// What came of a check.
+  /// The result of a password check.
   public enum Outcome {
     RIGHT,
     WRONG,
-    /// There is too much to do.
+    /// The check was refused because of overload.
     NOT_CHECKED
   }
 
-  /// @param cost of new hashes; outside of 4 to 31 the default counts (AUTH-53)
+  /// @param cost the bcrypt cost of new hashes; a value outside 4 to 31 is replaced by the default
+  ///     (AUTH-53)
   /// @param executor may throw [RejectedExecutionException] when it is full
-  /// @param random fills with what nobody can guess
+  /// @param random fills an array with cryptographically secure random bytes
   public Passwords(int cost, Executor executor, Consumer<byte[]> random) {
     this.cost = cost < BCrypt.MIN_COST || cost > BCrypt.MAX_COST ? DEFAULT_COST : cost;
     this.executor = executor;
@@ -84,93 +85,95 @@ public final class Passwords {
     this.digestKey = new SecretKeySpec(key, "HmacSHA256");
   }
 
-  /// Throws when a password cannot be hashed (AUTH-11).
+  /// Throws if a password is too long for bcrypt (AUTH-11).
   public static void requireHashable(String password) {
     if (password.getBytes(StandardCharsets.UTF_8).length > MAX_BYTES) {
       throw RpcError.PASSWORD_TOO_LONG.exception();
     }
   }
 
-  /// Hashes a password that can be hashed and hands over the text, on another thread.
+  /// Hashes a password and passes the hash to `callback`, on another thread. The password must have
+  /// passed [#requireHashable].
   ///
-  /// @throws EtcdException when there is too much to do
-  public void hash(String password, Consumer<String> hash) {
+  /// @throws EtcdException if the executor is full
+  public void hash(String password, Consumer<String> callback) {
     byte[] salt = new byte[SALT_BYTES];
     random.accept(salt);
     execute(
         () ->
-            hash.accept(
+            callback.accept(
                 new String(
                     BCrypt.with(BCrypt.Version.VERSION_2A)
                         .hash(cost, salt, password.getBytes(StandardCharsets.UTF_8)),
                     StandardCharsets.US_ASCII)));
   }
 
-  /// Tells whether `password` is that of `user`: at once, or later on another thread.
+  /// Checks whether `password` is the password of `user`. The callback runs either immediately, or
+  /// later on another thread.
   ///
-  /// @param hash as stored for the user; its own cost counts
-  public void check(String user, ByteString hash, String password, Consumer<Outcome> answer) {
+  /// @param hash the user's stored hash; the check uses the cost that is encoded in it
+  public void check(String user, ByteString hash, String password, Consumer<Outcome> callback) {
     ByteString digest = digest(user, hash, password);
-    Outcome known;
+    Outcome immediate;
     synchronized (this) {
-      known = known(user, digest);
-      List<Consumer<Outcome>> waiting = underWay.get(digest);
-      if (known == null && waiting != null) {
-        waiting.add(answer);
+      immediate = immediateOutcome(user, digest);
+      List<Consumer<Outcome>> waiters = inFlight.get(digest);
+      if (immediate == null && waiters != null) {
+        waiters.add(callback);
         return;
       }
-      if (known == null) {
+      if (immediate == null) {
         checksByUser.merge(user, 1, Integer::sum);
-        underWay.put(digest, new ArrayList<>(List.of(answer)));
+        inFlight.put(digest, new ArrayList<>(List.of(callback)));
       }
     }
-    if (known != null) {
-      answer.accept(known);
+    if (immediate != null) {
+      callback.accept(immediate);
       return;
     }
     try {
       execute(() -> check(user, digest, hash, password));
     } catch (EtcdException e) {
-      // Whoever has joined since is refused like the first.
-      checked(user, digest, Outcome.NOT_CHECKED);
+      // This also refuses the callers that have joined this check in the meantime.
+      complete(user, digest, Outcome.NOT_CHECKED);
     }
   }
 
-  /// What can be said without a check, or null.
+  /// Returns the outcome if it is known without running bcrypt, or else null.
   @GuardedBy("this")
-  private @Nullable Outcome known(String user, ByteString digest) {
-    if (remembered.get(digest) != null) {
+  private @Nullable Outcome immediateOutcome(String user, ByteString digest) {
+    if (verified.get(digest) != null) {
       return Outcome.RIGHT;
     }
     boolean full = checksByUser.getOrDefault(user, 0) >= MAX_CHECKS_PER_USER;
-    return full && !underWay.containsKey(digest) ? Outcome.NOT_CHECKED : null;
+    return full && !inFlight.containsKey(digest) ? Outcome.NOT_CHECKED : null;
   }
 
   private void check(String user, ByteString digest, ByteString hash, String password) {
     Outcome outcome = Outcome.NOT_CHECKED;
     try {
-      outcome = isRight(hash, password) ? Outcome.RIGHT : Outcome.WRONG;
+      outcome = matches(hash, password) ? Outcome.RIGHT : Outcome.WRONG;
     } finally {
-      checked(user, digest, outcome);
+      complete(user, digest, outcome);
     }
   }
 
-  private void checked(String user, ByteString digest, Outcome outcome) {
-    List<Consumer<Outcome>> waiting;
+  private void complete(String user, ByteString digest, Outcome outcome) {
+    List<Consumer<Outcome>> waiters;
     synchronized (this) {
-      waiting = underWay.remove(digest);
+      waiters = inFlight.remove(digest);
       checksByUser.computeIfPresent(user, (_, checks) -> checks == 1 ? null : checks - 1);
       if (outcome == Outcome.RIGHT) {
-        remembered.put(digest, true);
+        verified.put(digest, true);
       }
     }
-    if (waiting != null) {
-      waiting.forEach(answer -> answer.accept(outcome));
+    if (waiters != null) {
+      waiters.forEach(callback -> callback.accept(outcome));
     }
   }
 
-  private static boolean isRight(ByteString hash, String password) {
-    // A user whose password was made empty has no hash (AUTH-15).
+  private static boolean matches(ByteString hash, String password) {
+    // A user whose password was changed to the empty string has no hash (AUTH-15).
     if (hash.isEmpty()) {
       return false;
     }

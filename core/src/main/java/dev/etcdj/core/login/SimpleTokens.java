@@ -9,11 +9,11 @@ import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
-/// Random words that the log makes known to every member (AUTH-55..59): 16 letters, a dot, the
-/// index of the entry. They live in memory only, and for so long after their last use on this
-/// member.
+/// etcd's simple tokens, which the log replicates to every member (AUTH-55..59). A token consists
+/// of 16 random letters, a dot, and the index of the entry that created it. Tokens are kept only in
+/// memory, and expire one TTL after their last use on this member.
 ///
-/// At most `MAX_TOKENS`: beyond that, those go which have been idle for longer than the average.
+/// When `MAX_TOKENS` is reached, the tokens whose idle time is at least the average are evicted.
 public final class SimpleTokens implements TokenProvider, AuthListener {
   static final int MAX_TOKENS = 1 << 17;
   public static final long SWEEP_NANOS = 1_000_000_000L;
@@ -26,18 +26,18 @@ public final class SimpleTokens implements TokenProvider, AuthListener {
   private final Map<String, Session> sessions = new ConcurrentHashMap<>();
 
   private static final class Session {
-    // Replaced by whoever sees another revision of users and roles; all write the same.
-    volatile AuthInfo who;
-    // Written by each use, read by the sweep.
-    volatile long usedNanos;
+    // A lookup replaces this when the auth revision has changed. Racing threads write equal values.
+    volatile AuthInfo principal;
+    // Written by each lookup, and read by the sweep.
+    volatile long lastUsedNanos;
 
-    Session(AuthInfo who, long usedNanos) {
-      this.who = who;
-      this.usedNanos = usedNanos;
+    Session(AuthInfo principal, long lastUsedNanos) {
+      this.principal = principal;
+      this.lastUsedNanos = lastUsedNanos;
     }
   }
 
-  /// @param random fills with what nobody can guess
+  /// @param random fills an array with cryptographically secure random bytes
   public SimpleTokens(long ttlNanos, LongSupplier nanoClock, Consumer<byte[]> random) {
     this.ttlNanos = ttlNanos;
     this.nanoClock = nanoClock;
@@ -48,12 +48,12 @@ public final class SimpleTokens implements TokenProvider, AuthListener {
   public String newPrefix() {
     StringBuilder prefix = new StringBuilder(PREFIX_LETTERS);
     byte[] bytes = new byte[2 * PREFIX_LETTERS];
-    int fair = 256 - 256 % LETTERS.length();
+    int unbiasedLimit = 256 - 256 % LETTERS.length();
     while (prefix.length() < PREFIX_LETTERS) {
       random.accept(bytes);
       for (int i = 0; i < bytes.length && prefix.length() < PREFIX_LETTERS; i++) {
         int number = bytes[i] & 0xff;
-        if (number < fair) {
+        if (number < unbiasedLimit) {
           prefix.append(LETTERS.charAt(number % LETTERS.length()));
         }
       }
@@ -62,8 +62,8 @@ public final class SimpleTokens implements TokenProvider, AuthListener {
   }
 
   @Override
-  public void issue(ApplyResult.LoggedIn login, Consumer<String> token) {
-    token.accept(login.token());
+  public void issue(ApplyResult.LoggedIn login, Consumer<String> callback) {
+    callback.accept(login.token());
   }
 
   @Override
@@ -73,17 +73,18 @@ public final class SimpleTokens implements TokenProvider, AuthListener {
       return null;
     }
     long now = nanoClock.getAsLong();
-    // The sweep is overdue, as it is when a test has moved the clock. This use must not revive it.
-    if (now - session.usedNanos - SWEEP_NANOS > ttlNanos) {
+    // The token has expired but the sweep is late, for example because a test has advanced the
+    // clock. This lookup must not revive the token.
+    if (now - session.lastUsedNanos - SWEEP_NANOS > ttlNanos) {
       return null;
     }
-    session.usedNanos = now;
-    AuthInfo who = session.who;
-    if (who.revision() != authRevision) {
-      who = new AuthInfo(who.user(), authRevision);
-      session.who = who;
+    session.lastUsedNanos = now;
+    AuthInfo principal = session.principal;
+    if (principal.revision() != authRevision) {
+      principal = new AuthInfo(principal.user(), authRevision);
+      session.principal = principal;
     }
-    return who;
+    return principal;
   }
 
   @Override
@@ -96,33 +97,34 @@ public final class SimpleTokens implements TokenProvider, AuthListener {
     }
   }
 
-  /// Forgets what was not used for so long. To be called every second (AUTH-57).
+  /// Removes the tokens that were idle for longer than the TTL (AUTH-57). The owner must call this
+  /// every second.
   public void sweep() {
     long now = nanoClock.getAsLong();
-    sessions.values().removeIf(session -> now - session.usedNanos > ttlNanos);
+    sessions.values().removeIf(session -> now - session.lastUsedNanos > ttlNanos);
   }
 
   @Override
   public void loggedIn(String user, String token) {
     if (sessions.size() >= MAX_TOKENS) {
-      makeRoom();
+      evictIdleTokens();
     }
     sessions.put(token, new Session(new AuthInfo(user, 0), nanoClock.getAsLong()));
   }
 
-  private void makeRoom() {
+  private void evictIdleTokens() {
     long now = nanoClock.getAsLong();
     double average =
         sessions.values().stream()
-            .mapToLong(session -> now - session.usedNanos)
+            .mapToLong(session -> now - session.lastUsedNanos)
             .average()
             .orElse(0);
-    sessions.values().removeIf(session -> now - session.usedNanos >= average);
+    sessions.values().removeIf(session -> now - session.lastUsedNanos >= average);
   }
 
   @Override
   public void loggedOut(String user) {
-    sessions.values().removeIf(session -> session.who.user().equals(user));
+    sessions.values().removeIf(session -> session.principal.user().equals(user));
   }
 
   @Override

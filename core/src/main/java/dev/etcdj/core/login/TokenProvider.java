@@ -5,21 +5,22 @@ import dev.etcdj.core.statemachine.state.ApplyResult;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/// Makes tokens for those who have logged in, and knows whom a token stands for. Any thread.
+/// Issues tokens to users that have logged in, and looks up the user of a token. Thread-safe.
 public interface TokenProvider {
-  /// Begins the token of somebody who logs in now; empty when the log has no part in making it.
+  /// Returns the random prefix of a new token, which is proposed with the login. It is empty if
+  /// this kind of token is not created through the log.
   String newPrefix();
 
-  /// Hands over the token of somebody who has logged in, now or later, on any thread.
+  /// Passes the token for a successful login to `callback`, immediately or later, on any thread.
   ///
-  /// @throws dev.etcdj.proto.status.EtcdException when this member cannot make any
-  void issue(ApplyResult.LoggedIn login, Consumer<String> token);
+  /// @throws dev.etcdj.proto.status.EtcdException if this member cannot issue a token
+  void issue(ApplyResult.LoggedIn login, Consumer<String> callback);
 
-  /// Whom `token` stands for, or null.
+  /// Returns the user that `token` identifies, or null if the token is not valid.
   ///
-  /// @param authRevision in force now
+  /// @param authRevision the current auth revision
   @Nullable AuthInfo find(String token, long authRevision);
 
-  /// Index of the entry that made `token`, 0 when no entry did.
+  /// Returns the index of the entry that created `token`, or 0 if no entry created it.
   long madeAt(String token);
 }

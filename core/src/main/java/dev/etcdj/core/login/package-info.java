@@ -9,7 +9,7 @@
 /// | apply-loop | creates and invalidates simple tokens | nothing |
 /// | passwords | runs bcrypt | the CPU |
 ///
-/// There are limits on tokens, cached checks, queued checks, and the checks for one user.
+/// The package limits the number of tokens, cached checks, queued checks, and checks per user.
 @NullMarked
 package dev.etcdj.core.login;
 

@@ -2,8 +2,8 @@ package dev.etcdj.core.membership;
 
 import java.util.List;
 
-/// One member of the cluster as all members know it. A member that has not started yet has an
-/// empty name and no client URLs (CLUS-52).
+/// The replicated description of one member. A member that has not started yet has an empty name
+/// and no client URLs (CLUS-52).
 public record Member(
     long id, String name, List<String> peerUrls, List<String> clientUrls, boolean learner) {
   public Member {
@@ -11,7 +11,7 @@ public record Member(
     clientUrls = List.copyOf(clientUrls);
   }
 
-  /// Whether it has published itself.
+  /// Whether the member has published its name and client URLs.
   public boolean started() {
     return !name.isEmpty();
   }

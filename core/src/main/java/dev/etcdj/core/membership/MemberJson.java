@@ -13,15 +13,16 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.OptionalInt;
 
-/// JSON of members, as it stands in the backend, in configuration changes and in the answer of
-/// `GET /members` on the peer port. Source: etcd's `membership/member.go`.
+/// Encodes and decodes the JSON form of members. It is used in the backend, in configuration
+/// changes and in the response to `GET /members` on the peer port. Source: etcd's
+/// `membership/member.go`.
 ///
-/// Keys come in the order id, peerURLs, isLearner, name, clientURLs; what is false or empty is
-/// left out. Ids are unsigned decimal numbers.
+/// Keys are written in the order id, peerURLs, isLearner, name, clientURLs. Values that are false
+/// or empty are omitted, except peerURLs. IDs are unsigned decimal numbers.
 public final class MemberJson {
-  /// A member as a configuration change carries it. `promote`: an existing learner becomes a
-  /// voter, nothing else changes.
+  /// The context of a configuration change, which describes the affected member.
   ///
+  /// @param promote whether the change only promotes an existing learner to a voter
   /// @param maxLearners the proposer's `--max-learners`, if the change adds a learner. etcd and
   ///     releases before 0.5.0 neither write nor read this key.
   public record Context(Member member, boolean promote, OptionalInt maxLearners) {
@@ -32,18 +33,16 @@ public final class MemberJson {
 
   private MemberJson() {}
 
-  /// Bytes of one member.
   public static byte[] encode(Member member) {
     return encodeContext(new Context(member, false));
   }
 
-  /// Context of a configuration change.
   public static byte[] encodeContext(Context context) {
     return write(json -> member(json, context));
   }
 
-  /// Context of the change that adds `member`. That of a learner carries the proposer's limit, so
-  /// that all members apply the change by the same one (CLUS-72).
+  /// Encodes the context of the change that adds `member`. For a learner it includes the proposer's
+  /// limit, so that all members check the change against the same limit (CLUS-72).
   public static byte[] encodeAddition(Member member, int maxLearners) {
     OptionalInt limit = member.learner() ? OptionalInt.of(maxLearners) : OptionalInt.empty();
     return encodeContext(new Context(member, false, limit));
@@ -149,28 +148,28 @@ public final class MemberJson {
     return strings;
   }
 
-  private interface Writing {
-    void to(JsonWriter json) throws IOException;
+  private interface Encoder {
+    void encode(JsonWriter json) throws IOException;
   }
 
-  private interface Reading<T> {
-    T from(JsonReader json) throws IOException;
+  private interface Decoder<T> {
+    T decode(JsonReader json) throws IOException;
   }
 
-  private static byte[] write(Writing writing) {
+  private static byte[] write(Encoder encoder) {
     StringWriter text = new StringWriter();
     try (JsonWriter json = new JsonWriter(text)) {
-      writing.to(json);
+      encoder.encode(json);
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
     return text.toString().getBytes(StandardCharsets.UTF_8);
   }
 
-  private static <T> T read(byte[] bytes, Reading<T> reading) {
+  private static <T> T read(byte[] bytes, Decoder<T> decoder) {
     try (JsonReader json =
         new JsonReader(new StringReader(new String(bytes, StandardCharsets.UTF_8)))) {
-      return reading.from(json);
+      return decoder.decode(json);
     } catch (IOException | IllegalStateException | NumberFormatException e) {
       throw new IllegalArgumentException("not the JSON of a member: " + e.getMessage(), e);
     }

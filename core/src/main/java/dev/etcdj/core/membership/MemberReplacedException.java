@@ -1,6 +1,6 @@
 package dev.etcdj.core.membership;
 
-/// Why a member ends that has learned that a restored cluster has taken over from its own.
+/// Stops a member that has learned that a restored cluster has replaced its own cluster.
 public final class MemberReplacedException extends IllegalStateException {
   private static final long serialVersionUID = 1L;
 

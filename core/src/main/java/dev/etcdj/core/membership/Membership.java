@@ -3,18 +3,19 @@ package dev.etcdj.core.membership;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// Who is in the cluster. Changed by the apply loop alone, read by any thread.
+/// A read-only view of the cluster's members. Only the apply loop changes them, and any thread may
+/// read them.
 public interface Membership {
-  /// This member's id.
+  /// This member's ID.
   long self();
 
-  /// Id of the cluster, fixed for life (CLUS-3).
+  /// The cluster's ID, which never changes (CLUS-3).
   long clusterId();
 
-  /// All members ascending by id.
+  /// All members, in ascending order of ID.
   List<Member> members();
 
-  /// The member of that id, or null.
+  /// Returns the member with this ID, or null.
   @Nullable Member member(long id);
 
   /// Whether this member is a learner.
@@ -23,22 +24,22 @@ public interface Membership {
     return self != null && self.learner();
   }
 
-  /// Whether this member has `--replica` and is no voter. Only the member itself knows.
+  /// Whether this member runs with `--replica` and is not a voter. The flag is not replicated.
   default boolean isReplica() {
     return false;
   }
 
-  /// Whether this member is a learner that refuses most calls, as etcd's do (CLUS-80).
+  /// Whether this member is a learner that refuses most calls, as an etcd learner does (CLUS-80).
   default boolean isPlainLearner() {
     return isLearner() && !isReplica();
   }
 
-  /// Whether `id` was a member once and never may be again.
+  /// Whether the member `id` was removed. A removed ID can never join again.
   boolean isRemoved(long id);
 
   /// Whether the cluster has ever removed a member.
   boolean hasRemovedAny();
 
-  /// `major.minor.patch`, or null until decided (RAFT-161).
+  /// The cluster version as `major.minor.patch`; null until the leader has decided it (RAFT-161).
   @Nullable String clusterVersion();
 }

@@ -2,11 +2,11 @@ package dev.etcdj.core.membership;
 
 import java.util.List;
 
-/// Is told which members there are to talk to. Called by the apply loop.
+/// Receives changes of the cluster's members and their peer URLs. Runs on the apply loop.
 public interface PeerDirectory {
-  /// A member came in, or its peer URLs changed.
+  /// A member was added, or its peer URLs changed.
   void memberAt(long id, List<String> peerUrls);
 
-  /// A member was removed for good; it may be this one.
+  /// A member was permanently removed. It may be this member.
   void memberRemoved(long id);
 }

@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
 public final class V2Store {
   private V2Store() {}
 
-  /// The store as JSON.
+  /// Encodes the store as JSON.
   ///
   /// @param clusterVersion null until it is decided
   public static byte[] encode(
@@ -78,7 +78,8 @@ public final class V2Store {
     find(root, path).addProperty("Value", value);
   }
 
-  /// The children of the node at `path`. A node that has this field is a directory.
+  /// Returns the children of the node at `path`. Having a `Children` field makes a node a
+  /// directory.
   private static JsonObject directory(JsonObject root, String path) {
     JsonObject node = path.isEmpty() ? root : find(root, path);
     if (!node.has("Children")) {
@@ -87,7 +88,7 @@ public final class V2Store {
     return node.getAsJsonObject("Children");
   }
 
-  /// The node at `path`, which is created with its parents if it is missing.
+  /// Returns the node at `path`, and creates it and its parents if they are missing.
   private static JsonObject find(JsonObject root, String path) {
     int slash = path.lastIndexOf('/');
     JsonObject siblings = directory(root, path.substring(0, slash));
