@@ -15,7 +15,8 @@ import dev.etcdj.core.lease.LocalLeader;
 import java.util.function.BiConsumer;
 import java.util.function.LongSupplier;
 
-/// Assembles the parts of a core that renew, expire, checkpoint and hand over leases.
+/// Assembles the parts of a [Node] that renew, expire and checkpoint leases, and that send their
+/// remaining times to the next leader.
 final class LeaseTasks {
   final LeaseRenewals renewals;
   final LeaseHandOver handOver;
@@ -71,7 +72,7 @@ final class LeaseTasks {
     checkpointer.start(timers);
   }
 
-  /// Raft loop.
+  /// Runs on the Raft loop.
   void viewChanged(RaftView before, RaftView now) {
     handOver.leadershipChanged(now);
     if (now.leader() != before.leader()) {

@@ -58,9 +58,9 @@ public final class Node implements AutoCloseable {
 
   /// The clock, the randomness and the network, which the simulation replaces.
   ///
-  /// @param nanoClock monotonic
+  /// @param nanoClock a monotonic clock
   /// @param randomInt returns a number that is at least 0 and less than its argument
-  /// @param peers sends Raft messages; it learns the members' URLs in [#start]
+  /// @param peers sends Raft messages; it receives the members' URLs in [#start]
   /// @param calls sends all other requests to members
   public record Dependencies(
       LongSupplier nanoClock,
@@ -69,7 +69,8 @@ public final class Node implements AutoCloseable {
       PeerTransport peers,
       PeerCalls calls) {}
 
-  /// @param storage its backend must wake `wakeups.backend()`
+  /// @param storage the opened WAL and store; the backend must call `wakeups.backend()` when it has
+  ///     work
   public Node(
       NodeConfig config,
       NodeLimits limits,
@@ -91,8 +92,8 @@ public final class Node implements AutoCloseable {
     this.watches = new WatchHub(watchOptions(), clock, dependencies.randomInt(), wakeups.watch());
     this.walWriter =
         new WalWriter(wal, limits.queues().wal(), wakeups.wal(), walMetrics, listener::failed);
-    // Raft feeds the state machine, which proposes to Raft. Raft is built first, so its callbacks
-    // read the later fields when they run.
+    // Raft and the state machine depend on each other. Raft is built first, so its callbacks read
+    // the fields that are assigned later only when they run.
     this.peerUpdates = new PeerUpdates(dependencies.peers(), this::membership, health, listener);
     this.events =
         new RaftEventDispatcher(dependencies.trace(), this::machine, this::leaseTasks, health);
@@ -268,12 +269,12 @@ public final class Node implements AutoCloseable {
     leaseTasks.start(machine.timers());
   }
 
-  /// Passes the path and the handler of each request that this node serves for other members.
+  /// Registers the path and handler of each request that this node serves for other members.
   public void addPeerRoutes(BiConsumer<String, PeerCalls.Handler> routes) {
     leaseTasks.addPeerRoutes(routes);
   }
 
-  /// What [NodeServices] are built from.
+  /// Returns the parts from which [NodeServices] is built.
   public NodeServices.Parts serviceParts() {
     return new NodeServices.Parts(config, raft, machine, watches, leaseTasks.renewals);
   }
@@ -294,12 +295,12 @@ public final class Node implements AutoCloseable {
     return leaseTasks.renewals;
   }
 
-  /// How often this member has transferred its leadership for that kind of reason. Any thread.
+  /// How many leader transfers this member has made for this kind of reason. Thread-safe.
   public long transfersTotal(TransferReason.Kind kind) {
     return events.transfers(kind);
   }
 
-  /// How many expired leases this member has revoked. Any thread.
+  /// How many revokes of expired leases this member has proposed. Thread-safe.
   public long expiredLeasesTotal() {
     return leaseTasks.expirer.expiredTotal();
   }

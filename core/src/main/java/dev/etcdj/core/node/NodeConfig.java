@@ -18,7 +18,7 @@ public record NodeConfig(Timing timing, Requests requests, Retention retention, 
     }
   }
 
-  /// @param quotaBackendBytes as etcd's `--quota-backend-bytes`
+  /// @param quotaBackendBytes the value of `--quota-backend-bytes`
   /// @param fastKeepAlive the feature gate `FastLeaseKeepAlive`
   /// @param progressAfterReads the feature gate `ProgressAfterReads`
   public record Requests(
@@ -31,9 +31,9 @@ public record NodeConfig(Timing timing, Requests requests, Retention retention, 
 
   /// How the member discards old log entries and old revisions.
   ///
-  /// @param snapshotCount applied entries between two snapshot records in the WAL
-  /// @param snapshotCatchupEntries entries that are kept for slow followers
-  /// @param compactionBatchLimit revisions that one step of a compaction deletes
+  /// @param snapshotCount the number of applied entries between two snapshot records in the WAL
+  /// @param snapshotCatchupEntries the number of entries that are kept for slow followers
+  /// @param compactionBatchLimit the number of revisions that one step of a compaction deletes
   /// @param compactionSleepNanos the pause between two such steps
   public record Retention(
       long snapshotCount,
@@ -44,6 +44,6 @@ public record NodeConfig(Timing timing, Requests requests, Retention retention, 
   /// How the member takes part in Raft.
   ///
   /// @param leaseRead whether a leader may confirm reads by its lease (ADR 36)
-  /// @param replica whether it serves all requests while it is a learner (ADR 38)
+  /// @param replica whether the member serves all requests while it is a learner (ADR 38)
   public record Role(boolean preVote, boolean leaseRead, boolean replica) {}
 }

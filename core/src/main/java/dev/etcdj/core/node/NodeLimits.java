@@ -12,8 +12,8 @@ public record NodeLimits(Queues queues, Requests requests, Raft raft, Watch watc
   /// @param apply tasks that wait for the apply loop
   public record Queues(int raft, long proposalBytes, int wal, int apply) {}
 
-  /// @param proposals the maximum number that wait for their result; a power of two
-  /// @param reads the maximum number of linearizable reads that wait
+  /// @param proposals the maximum number of pending proposals; a power of two
+  /// @param reads the maximum number of pending linearizable reads
   /// @param resultBytes the maximum size of the key-values that one write returns
   public record Requests(int proposals, int reads, long resultBytes) {}
 
@@ -22,7 +22,8 @@ public record NodeLimits(Queues queues, Requests requests, Raft raft, Watch watc
   /// @param inflightBytes the maximum size of their entries
   public record Raft(Log log, long messageBytes, int inflightMessages, long inflightBytes) {}
 
-  /// @param compactionInterval applied entries between two compactions of the log (LIM-30)
+  /// @param compactionInterval the number of applied entries between two compactions of the log
+  ///     (LIM-30)
   /// @param memoryBytes the memory for entries that wait to be applied
   /// @param checkpointBytes the size of the entries between two checkpoints of the store
   public record Log(long compactionInterval, long memoryBytes, long checkpointBytes) {}
@@ -43,7 +44,7 @@ public record NodeLimits(Queues queues, Requests requests, Raft raft, Watch watc
 
   /// The bounds of the in-memory index of keys.
   ///
-  /// @param bytes above this size, writes that add keys are refused
+  /// @param bytes writes that add keys are refused while the index is larger than this
   /// @param maxBytes a store whose index would be larger is not opened
   public record Index(long bytes, long maxBytes) {}
 }

@@ -5,9 +5,9 @@ import dev.etcdj.mvcc.StoreMetrics;
 import java.util.function.BooleanSupplier;
 
 /// Receives the events of a [Node]. The methods that return a wrapper let metrics and tests observe
-/// what passes between its parts.
+/// the calls between the node's parts.
 public interface NodeListener extends StateMachine.Listener {
-  /// Wraps the path of events from the store to the watchers.
+  /// Wraps the sink that passes events from the store to the watchers.
   default KvStore.EventSink events(KvStore.EventSink next) {
     return next;
   }
@@ -16,18 +16,19 @@ public interface NodeListener extends StateMachine.Listener {
     return StoreMetrics.NONE;
   }
 
-  /// Wraps the step of the backend's agent.
+  /// Wraps the `doWork` step of the agent that commits the backend.
   default BooleanSupplier commits(BooleanSupplier work) {
     return work;
   }
 
-  /// The store is durable for a snapshot record, so the log before that record can be discarded.
+  /// The store is durable up to the index of a snapshot record, so the log before that record can
+  /// be discarded.
   ///
-  /// @param collectNanos the time until the apply loop had reported its position
-  /// @param commitNanos the time of the store's commit
+  /// @param collectNanos how long the apply loop took to report its applied index
+  /// @param commitNanos how long the store's commit took
   default void snapshotSaved(long collectNanos, long commitNanos) {}
 
-  /// This member was removed from the cluster. It runs on the apply loop or in [Node#start].
+  /// This member was removed from the cluster. Runs on the apply loop or in [Node#start].
   void removed();
 
   /// The node has a fatal error and must be stopped. Any thread may call it, more than once.

@@ -27,9 +27,9 @@ import dev.etcdj.mvcc.watch.WatchHub;
 import java.util.ArrayList;
 import java.util.List;
 
-/// The RPCs that a [Node] serves, and the pipeline that runs their calls: the services `KV`,
-/// `Watch`, `Lease` and `Auth`. An adapter for a transport looks up an operation, and creates a
-/// lifecycle for each call with the [#pipeline].
+/// The RPCs of the `KV`, `Watch`, `Lease` and `Auth` services of a [Node], and the pipeline that
+/// runs their calls. A transport adapter looks up an operation, and uses the [#pipeline] to create
+/// a lifecycle for each call.
 public final class NodeServices {
   private final Pipeline pipeline;
   private final ResponseHeaders headers;
@@ -47,7 +47,7 @@ public final class NodeServices {
       WatchHub watches,
       LeaseRenewals renewals) {}
 
-  /// What the owner of a node supplies for its calls.
+  /// The dependencies of the services that the owner of a node supplies.
   public record Options(
       OverloadPolicy policy,
       Credentials credentials,

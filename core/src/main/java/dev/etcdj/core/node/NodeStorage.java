@@ -15,8 +15,8 @@ import java.util.function.LongConsumer;
 /// The opened WAL and store of a [Node].
 ///
 /// @param file the store's path, for error messages
-/// @param installer returns what replaces the state with a snapshot from the leader
-/// @param onCheckpoint gets the applied index whenever the store is durable up to it
+/// @param installer creates the installer that replaces the state with a snapshot from the leader
+/// @param onCheckpoint receives the applied index whenever the store is durable up to it
 public record NodeStorage(
     long memberId,
     long clusterId,
@@ -27,7 +27,7 @@ public record NodeStorage(
     LongConsumer onCheckpoint) {
   /// The Raft log as it was recovered.
   ///
-  /// @param memory has the hard state, the newest snapshot record and the entries after `applied`
+  /// @param memory holds the hard state, the newest snapshot record and the entries after `applied`
   /// @param applied the store's consistent index
   /// @param compactedIndex the WAL holds the entries above this index
   /// @param appliedChanges the configuration changes after the snapshot record, up to `applied`

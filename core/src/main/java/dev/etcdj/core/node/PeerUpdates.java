@@ -7,9 +7,10 @@ import dev.etcdj.core.membership.PeerDirectory;
 import java.util.List;
 import java.util.function.Supplier;
 
-/// Passes changes of the members on, once the core has started. No holder of its lock waits: a
-/// member that joins applies its first entries during [#open], and what they change must neither be
-/// missed nor undone.
+/// Forwards membership changes to the transport, once the [Node] has started.
+///
+/// A joining member applies its first entries while [#open] runs. The lock ensures that their
+/// changes are neither missed nor overwritten. No thread blocks while it holds the lock.
 final class PeerUpdates implements PeerDirectory {
   private final PeerTransport peers;
   private final Supplier<Membership> membership;
@@ -32,9 +33,9 @@ final class PeerUpdates implements PeerDirectory {
 
   synchronized void open() {
     isOpen = true;
-    Membership known = membership.get();
-    known.members().forEach(member -> memberAt(member.id(), member.peerUrls()));
-    if (known.isRemoved(known.self())) {
+    Membership current = membership.get();
+    current.members().forEach(member -> memberAt(member.id(), member.peerUrls()));
+    if (current.isRemoved(current.self())) {
       listener.removed();
     }
   }

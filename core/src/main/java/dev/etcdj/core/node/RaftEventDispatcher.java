@@ -12,8 +12,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
 
-/// Passes the raft loop's events to the parts of a core, and logs and counts leadership
-/// transfers. The parts are built after the raft loop, so they come from suppliers.
+/// Dispatches the Raft loop's events to the parts of a [Node], and logs and counts leader
+/// transfers. The parts are built after the Raft loop, so they come from suppliers.
 final class RaftEventDispatcher implements RaftEvents {
   private final TraceSink trace;
   private final Supplier<StateMachine> machine;
@@ -70,7 +70,7 @@ final class RaftEventDispatcher implements RaftEvents {
     machine.get().readStates(states);
   }
 
-  /// How often another member took over from this one for that kind of reason. Any thread.
+  /// How many leader transfers this member has made for this kind of reason. Thread-safe.
   long transfers(TransferReason.Kind kind) {
     return transfers.getOrDefault(kind, 0L);
   }

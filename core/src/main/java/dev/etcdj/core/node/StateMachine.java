@@ -39,10 +39,10 @@ import java.util.function.Function;
 import java.util.function.IntUnaryOperator;
 import java.util.function.LongSupplier;
 
-/// What a member makes of its log: the replicated state, who applies entries to it, and the ways in
-/// for writes and reads. It knows consensus as a [RaftHandle] alone. Wiring, no logic of its own.
+/// Assembles the replicated state, the apply loop, and the entry points for writes and reads. It
+/// accesses Raft only through a [RaftHandle], and has no logic of its own.
 ///
-/// Its owner drives [#applyLoop] and [#timers], and passes on what raft tells.
+/// The owner drives [#applyLoop] and [#timers], and forwards Raft's events to this class.
 public final class StateMachine implements RaftEvents {
   private static final long READ_RETRY_NANOS = 500_000_000L;
 
@@ -61,17 +61,18 @@ public final class StateMachine implements RaftEvents {
   private final CommittedWait committedWait;
   private final Listener listener;
 
-  /// Whose it is.
+  /// The IDs of this member and its cluster.
   ///
-  /// @param randomInt draws the first request ID
+  /// @param randomInt generates the first request ID
   public record Identity(long member, long cluster, IntUnaryOperator randomInt) {}
 
-  /// Where its state lies.
+  /// The storage of the replicated state.
   ///
-  /// @param file the store, for messages
-  /// @param openKv opens the keys over `backend`, attached to the given leases
-  /// @param installer puts a leader's snapshot in force
-  /// @param logDisk what the disk of the log lacks
+  /// @param file the store's path, for error messages
+  /// @param openKv opens the key-value store on `backend`, and attaches its keys to the given
+  ///     leases
+  /// @param installer creates the installer that replaces the state with a snapshot from the leader
+  /// @param logDisk reports whether the WAL's disk is full
   public record Storage(
       Backend backend,
       Path file,
@@ -79,32 +80,33 @@ public final class StateMachine implements RaftEvents {
       Function<ReplicatedState, SnapshotInstaller> installer,
       StoreSpace.LogDisk logDisk) {}
 
-  /// Its way to the other members.
+  /// The interfaces to the other members.
   ///
-  /// @param directory is told who they are
-  /// @param connections which of them were in touch, and since when
+  /// @param directory is notified of membership changes
+  /// @param connections reports which members are connected, and since when
   public record Others(RaftHandle raft, PeerDirectory directory, Connections connections) {}
 
-  /// What drives it.
+  /// The clock, and the callbacks that wake the state machine's agents.
   ///
-  /// @param nanoClock monotonic
-  /// @param wakeApply tells the driver of the apply loop that there is work
-  /// @param wakeTimers and that of the timers
+  /// @param nanoClock a monotonic clock
+  /// @param wakeApply wakes the apply loop when it has work
+  /// @param wakeTimers wakes the timers when they have work
   public record Drive(LongSupplier nanoClock, Runnable wakeApply, Runnable wakeTimers) {}
 
-  /// Is told what happens in a state machine.
+  /// Receives the events of a state machine.
   public interface Listener {
-    /// Puts something between the leases and whoever follows their changes.
+    /// Wraps the listener that receives lease changes.
     default LeaseListener leases(LeaseListener next) {
       return next;
     }
 
-    /// Times the entries that are applied.
+    /// Returns the listener that measures how long each entry takes to apply.
     default ApplyListener applied() {
       return ApplyListener.NONE;
     }
 
-    /// This member leads and has applied the first entry of its term. Apply loop.
+    /// This member is the leader and has applied the first entry of its term. Runs on the apply
+    /// loop.
     default void termBegan() {}
   }
 
@@ -113,12 +115,12 @@ public final class StateMachine implements RaftEvents {
       NodeLimits limits,
       Identity identity,
       Storage storage,
-      Others others,
-      Drive drive,
+      Others peers,
+      Drive scheduling,
       Listener listener) {
     this.listener = listener;
-    LongSupplier clock = drive.nanoClock();
-    RaftHandle raft = others.raft();
+    LongSupplier clock = scheduling.nanoClock();
+    RaftHandle raft = peers.raft();
     long electionNanos = config.timing().electionNanos();
 
     LeaseStore leases =
@@ -136,7 +138,7 @@ public final class StateMachine implements RaftEvents {
             identity.member(),
             identity.cluster(),
             config.requests().maxLearners(),
-            others.directory());
+            peers.directory());
     if (config.role().replica()) {
       membership.serveAsReplica();
     }
@@ -162,7 +164,7 @@ public final class StateMachine implements RaftEvents {
                 limits.index().bytes(),
                 limits.index().maxBytes()),
             this::raiseNoSpace,
-            drive.wakeApply());
+            scheduling.wakeApply());
     this.applier =
         new Applier(
             state,
@@ -178,9 +180,9 @@ public final class StateMachine implements RaftEvents {
             storage.installer().apply(state),
             space::mayApply,
             limits.queues().apply(),
-            drive.wakeApply());
+            scheduling.wakeApply());
 
-    this.timers = new Timers(clock, drive.wakeTimers());
+    this.timers = new Timers(clock, scheduling.wakeTimers());
     this.leaderHistory = new LeaderHistory(clock);
     this.proposer =
         new Proposer(
@@ -192,7 +194,7 @@ public final class StateMachine implements RaftEvents {
             membership,
             waiters,
             leaderHistory,
-            others.connections(),
+            peers.connections(),
             clock);
     this.appliedWaits = new AppliedWaits(applier::appliedIndex);
     applyLoop.onApplied(appliedWaits::applied);
@@ -213,18 +215,18 @@ public final class StateMachine implements RaftEvents {
     try {
       return storage.openKv().apply(leases);
     } catch (IndexTooLargeException e) {
-      String need = IndexMemory.of(storage.backend()).describe(limits.index().bytes());
-      throw new StorageException(storage.file(), -1, need, e);
+      String message = IndexMemory.of(storage.backend()).describe(limits.index().bytes());
+      throw new StorageException(storage.file(), -1, message, e);
     }
   }
 
-  /// Begins to watch over the requests that wait.
+  /// Starts the timers that retry and time out pending proposals and reads.
   public void start() {
     proposer.start(timers);
     reads.start(timers);
   }
 
-  /// Refuses requests from now on, and those that wait. Any thread.
+  /// Fails the pending requests, and refuses all later ones. Thread-safe.
   public void stop() {
     proposer.stop();
     reads.stop();
@@ -244,11 +246,11 @@ public final class StateMachine implements RaftEvents {
     states.forEach(reads::onReadState);
   }
 
-  private void raiseNoSpace(Runnable then) {
-    proposer.raiseNoSpace(then);
+  private void raiseNoSpace(Runnable onComplete) {
+    proposer.raiseNoSpace(onComplete);
   }
 
-  /// The first entry of a leader's term is applied. Apply loop.
+  /// Runs on the apply loop when it has applied the first entry of a leader's term.
   private void termBegan(long term) {
     proposer.termBegan(term);
     reads.termBegan();

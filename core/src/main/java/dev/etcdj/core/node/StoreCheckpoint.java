@@ -10,8 +10,8 @@ import java.util.function.LongConsumer;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
-/// Makes the store durable at a point that the apply loop has reached: the commit that follows
-/// covers at least that point.
+/// Makes the store durable up to the applied index. It reads that index on the apply loop and then
+/// commits the backend, so the commit covers at least that index.
 record StoreCheckpoint(
     Supplier<ApplyLoop> applyLoop,
     Backend backend,
@@ -22,7 +22,7 @@ record StoreCheckpoint(
     implements Checkpointer {
   @Override
   public CompletableFuture<Checkpoint> checkpoint() {
-    long began = nanoClock.getAsLong();
+    long startNanos = nanoClock.getAsLong();
     return applyLoop
         .get()
         .atBoundary(
@@ -31,17 +31,18 @@ record StoreCheckpoint(
                     point.index(),
                     point.term(),
                     ClusterMembership.confState(membership.get().members())))
-        .thenCompose(checkpoint -> commit(checkpoint, began));
+        .thenCompose(checkpoint -> commit(checkpoint, startNanos));
   }
 
-  private CompletableFuture<Checkpoint> commit(Checkpoint checkpoint, long began) {
-    long collected = nanoClock.getAsLong();
+  private CompletableFuture<Checkpoint> commit(Checkpoint checkpoint, long startNanos) {
+    long collectedNanos = nanoClock.getAsLong();
     return backend
         .commit()
         .thenApply(
             _ -> {
               onCheckpoint.accept(checkpoint.index());
-              listener.snapshotSaved(collected - began, nanoClock.getAsLong() - collected);
+              listener.snapshotSaved(
+                  collectedNanos - startNanos, nanoClock.getAsLong() - collectedNanos);
               return checkpoint;
             });
   }

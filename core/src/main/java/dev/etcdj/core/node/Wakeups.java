@@ -3,7 +3,7 @@ package dev.etcdj.core.node;
 import dev.etcdj.core.agent.Wakeup;
 import java.util.List;
 
-/// How each agent of a core is told that it has work. They exist before the agents do.
+/// The wake-up signal of each agent of a [Node]. The signals are created before the agents.
 public record Wakeups(
     Wakeup backend,
     Wakeup compaction,
