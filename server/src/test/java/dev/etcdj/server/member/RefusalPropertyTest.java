@@ -128,7 +128,7 @@ class RefusalPropertyTest {
       refused += check(transport, random);
       channels.forEach(ManagedChannel::shutdownNow);
       channels.clear();
-      MemoryQueue responses = member.parts().context.admission().responses();
+      MemoryQueue responses = member.parts().core.admission().responses();
       TestMember.await(() -> responses.usedBytes() == 0 && responses.waiting() == 0);
       member.close();
     }

@@ -4,10 +4,9 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 
 import com.google.protobuf.MessageLite;
+import dev.etcdj.core.pipeline.Operation;
 import dev.etcdj.core.statemachine.auth.Permission;
 import dev.etcdj.proto.status.EtcdException;
-import dev.etcdj.server.api.pipeline.Operation;
-import dev.etcdj.server.api.pipeline.ServiceFixture;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -87,7 +86,7 @@ class AccessRulesTest {
   @Test
   void everyRpcHasARuleAndKeepsIt() throws Exception {
     assertEquals(RULES.keySet(), new TreeSet<>(OperationsTest.methods().keySet()));
-    for (Operation<?> operation : new ServiceFixture().pipeline().operations().served()) {
+    for (Operation<?> operation : new ServiceFixture().services().operations().served()) {
       assertEquals(RULES.get(operation.name()), needs(operation), operation.name());
     }
   }
@@ -102,7 +101,7 @@ class AccessRulesTest {
   void nobodyGetsPastAnyRule() {
     ServiceFixture member = new ServiceFixture();
     member.enableAuth();
-    for (Operation<?> operation : member.pipeline().operations().served()) {
+    for (Operation<?> operation : member.services().operations().served()) {
       EtcdException refusal = refusal(member, operation);
       if (RULES.getOrDefault(operation.name(), "").matches("Nothing|RootOrUser")) {
         // Somebody without a name may ask about the user without a name, who never exists.

@@ -8,11 +8,10 @@ import com.google.protobuf.DescriptorProtos.FileDescriptorProto;
 import com.google.protobuf.DescriptorProtos.FileDescriptorSet;
 import com.google.protobuf.DescriptorProtos.MethodDescriptorProto;
 import com.google.protobuf.DescriptorProtos.ServiceDescriptorProto;
-import dev.etcdj.server.api.pipeline.Operation;
-import dev.etcdj.server.api.pipeline.Operations;
-import dev.etcdj.server.api.pipeline.ServiceFixture;
-import dev.etcdj.server.api.pipeline.StreamOperation;
-import dev.etcdj.server.api.pipeline.UnaryOperation;
+import dev.etcdj.core.pipeline.Operation;
+import dev.etcdj.core.pipeline.Operations;
+import dev.etcdj.core.pipeline.StreamOperation;
+import dev.etcdj.core.pipeline.UnaryOperation;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashMap;
@@ -44,7 +43,7 @@ class OperationsTest {
   void everyRpcHasItsRow() throws Exception {
     Map<String, MethodDescriptorProto> methods = methods();
     assertTrue(methods.size() >= 47, "the descriptors hold " + methods.size() + " methods");
-    Operations operations = new ServiceFixture().pipeline().operations();
+    Operations operations = new ServiceFixture().services().operations();
     TreeSet<String> rows = new TreeSet<>();
     for (Operation<?> operation : operations.served()) {
       assertTrue(rows.add(operation.name()), operation.name());
@@ -55,7 +54,7 @@ class OperationsTest {
   @Test
   void operationsAreWhatTheDescriptorSays() throws Exception {
     Map<String, MethodDescriptorProto> methods = methods();
-    for (Operation<?> operation : new ServiceFixture().pipeline().operations().served()) {
+    for (Operation<?> operation : new ServiceFixture().services().operations().served()) {
       MethodDescriptorProto method = methods.get(operation.name());
       assertEquals(method.getInputType(), "." + descriptorName(operation), operation.name());
       if (method.getServerStreaming()) {

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.etcdj.server.admission.Shedding;
 import dev.etcdj.server.cluster.health.HealthCluster.Node;
 import dev.etcdj.server.cluster.health.HealthCluster.Program;
 import java.util.List;

@@ -116,7 +116,11 @@ final class LeaseHolder extends Client {
         3_000 * MILLI,
         FAILED,
         (member, answer) ->
-            member.services().leases().keepAlive(lease, outcome -> answer.accept(ttlOf(outcome))),
+            member
+                .core()
+                .node()
+                .leaseRenewals()
+                .keepAlive(lease, outcome -> answer.accept(ttlOf(outcome))),
         ttl -> {
           if (ttl != null && ttl > 0) {
             world.stats().renewals++;

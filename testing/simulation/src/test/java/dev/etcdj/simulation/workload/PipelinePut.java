@@ -1,14 +1,14 @@
 package dev.etcdj.simulation.workload;
 
 import com.google.protobuf.InvalidProtocolBufferException;
+import dev.etcdj.core.pipeline.UnaryLifecycle;
+import dev.etcdj.core.pipeline.UnaryOperation;
+import dev.etcdj.core.pipeline.UnaryTransport;
 import dev.etcdj.proto.etcdserverpb.PutRequest;
 import dev.etcdj.proto.etcdserverpb.PutResponse;
 import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.proto.wire.WireMessage;
-import dev.etcdj.server.api.pipeline.Pipeline;
-import dev.etcdj.server.api.pipeline.UnaryLifecycle;
-import dev.etcdj.server.api.pipeline.UnaryOperation;
-import dev.etcdj.server.api.pipeline.UnaryTransport;
+import dev.etcdj.server.api.service.Services;
 import dev.etcdj.simulation.world.Member;
 import dev.etcdj.simulation.world.OpenCallCount;
 import dev.etcdj.simulation.world.Origin;
@@ -44,10 +44,10 @@ final class PipelinePut implements UnaryTransport {
       long readNanos,
       Consumer<PutResponse> onResponse,
       Consumer<EtcdException> onError) {
-    Pipeline pipeline = member.pipeline();
-    var operation = (UnaryOperation<PutRequest>) pipeline.operations().named("etcdserverpb.KV/Put");
+    Services services = member.services();
+    var operation = (UnaryOperation<PutRequest>) services.operations().named("etcdserverpb.KV/Put");
     PipelinePut put = new PipelinePut(world, readNanos, onResponse, onError);
-    put.call = new UnaryLifecycle<>(pipeline, operation, new Origin(member, false), put);
+    put.call = new UnaryLifecycle<>(services.pipeline(), operation, new Origin(member, false), put);
     put.calls = member.calls();
     put.calls.opened();
     if (put.call.admit()) {

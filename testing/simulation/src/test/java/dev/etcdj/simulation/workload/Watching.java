@@ -73,7 +73,8 @@ final class Watching extends Client {
     pollDelay = random.nextInt(4) == 0 ? 200 * MILLI : MILLI / 2;
     int thisLife = life;
     stream =
-        at.services()
+        at.core()
+            .node()
             .watches()
             .openStream(
                 () -> {

@@ -1,12 +1,12 @@
 package dev.etcdj.simulation.world;
 
+import dev.etcdj.core.pipeline.Pipeline;
+import dev.etcdj.core.pipeline.StreamLifecycle;
+import dev.etcdj.core.pipeline.StreamOperation;
+import dev.etcdj.core.pipeline.StreamTransport;
 import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.proto.status.RpcError;
 import dev.etcdj.proto.wire.WireMessage;
-import dev.etcdj.server.api.pipeline.Pipeline;
-import dev.etcdj.server.api.pipeline.StreamLifecycle;
-import dev.etcdj.server.api.pipeline.StreamOperation;
-import dev.etcdj.server.api.pipeline.StreamTransport;
 import dev.etcdj.simulation.check.Broken;
 import java.util.ArrayList;
 import java.util.List;
@@ -25,8 +25,8 @@ final class IdleStreams {
   IdleStreams(Member member) {
     this.member = member;
     this.calls = member.calls();
-    this.pipeline = member.pipeline();
-    for (var operation : pipeline.operations().served()) {
+    this.pipeline = member.services().pipeline();
+    for (var operation : member.services().operations().served()) {
       if (operation instanceof StreamOperation<?> stream && !stream.takesOneRequest()) {
         for (boolean requiresLeader : new boolean[] {false, true}) {
           new IdleCall(stream, requiresLeader).begin();

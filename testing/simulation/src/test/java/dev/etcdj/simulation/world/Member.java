@@ -4,8 +4,11 @@ import dev.etcdj.core.agent.DrivenAgent;
 import dev.etcdj.core.consensus.peer.PeerCalls;
 import dev.etcdj.core.login.Credentials;
 import dev.etcdj.core.node.Node;
+import dev.etcdj.core.node.NodeServices;
 import dev.etcdj.core.node.StateMachine;
 import dev.etcdj.core.node.Wakeups;
+import dev.etcdj.core.pipeline.RequestObserver;
+import dev.etcdj.core.pipeline.WatchTimes;
 import dev.etcdj.core.statemachine.apply.ApplyListener;
 import dev.etcdj.core.statemachine.state.LeaseListener;
 import dev.etcdj.core.statemachine.state.LeaseStore;
@@ -17,12 +20,9 @@ import dev.etcdj.mvcc.backend.BackendSpace;
 import dev.etcdj.mvcc.backend.MemoryBackend;
 import dev.etcdj.proto.check.StorageException;
 import dev.etcdj.raft.trace.TraceSink;
-import dev.etcdj.server.api.pipeline.BigReads;
-import dev.etcdj.server.api.pipeline.Pipeline;
-import dev.etcdj.server.api.pipeline.ServiceContext;
-import dev.etcdj.server.api.pipeline.WatchTimes;
+import dev.etcdj.server.admission.policy.BigReads;
+import dev.etcdj.server.admission.policy.OverloadControl;
 import dev.etcdj.server.api.service.Services;
-import dev.etcdj.server.api.service.maintenance.StatusReporter;
 import dev.etcdj.server.config.ServerConfig;
 import dev.etcdj.server.durable.InitialCluster;
 import dev.etcdj.server.durable.MemberStorage;
@@ -31,7 +31,6 @@ import dev.etcdj.server.durable.snapshot.SnapshotInstall;
 import dev.etcdj.server.durable.snapshot.SnapshotTaker;
 import dev.etcdj.server.member.core.CoreListener;
 import dev.etcdj.server.member.core.MemberCore;
-import dev.etcdj.server.member.core.ServiceParts;
 import dev.etcdj.simulation.check.Broken;
 import dev.etcdj.simulation.disk.Disk;
 import dev.etcdj.wal.Wal;
@@ -66,8 +65,7 @@ public final class Member {
   private Disk disk;
   private final Map<String, PeerCalls.Handler> peerRoutes = new HashMap<>();
   private MemberCore core;
-  private ServiceContext services;
-  private Pipeline pipeline;
+  private Services services;
   private IdleStreams streams;
   private OpenCallCount calls;
   private long wallOriginMillis = 1_700_000_000_000L;
@@ -162,9 +160,9 @@ public final class Member {
       driven.wakeup().connect(driver::wake, driver::invoke);
       drivers.add(driver);
     }
-    pipeline = newPipeline();
+    services = newServices();
     streams = null;
-    calls = new OpenCallCount(pipeline.admission().pool());
+    calls = new OpenCallCount(core.admission().pool());
     boolean hasStreams = random.nextInt(4) == 0;
     int thisLife = life;
     core.start(
@@ -179,19 +177,19 @@ public final class Member {
   }
 
   /// Serves puts and streams, and leaves out what only other requests need.
-  private Pipeline newPipeline() {
-    services =
-        core.serviceContext(
-            new ServiceParts(
-                new ServiceContext.Limits("", 0, 1 << 20, 0, config.timing().electionNanos()),
-                null,
-                null,
-                new BigReads.Limits(10_000, 1 << 20),
-                Runnable::run,
-                null,
-                WatchTimes.NONE));
-    return new Services(services, new StatusReporter(services), new Credentials(null, null), null)
-        .pipeline();
+  private Services newServices() {
+    OverloadControl overload =
+        core.overloadControl(
+            null, new BigReads.Limits(10_000, 1 << 20, null), Long.MAX_VALUE, Runnable::run);
+    NodeServices.Parts node = core.node().serviceParts();
+    NodeServices.Options options =
+        new NodeServices.Options(
+            overload, new Credentials(null, null), null, RequestObserver.NONE, WatchTimes.NONE);
+    return new Services(
+        node,
+        new NodeServices(node, options),
+        overload,
+        new Services.Administration(core.health(), null, null, null));
   }
 
   /// The shortest TTL that this member proposes.
@@ -199,16 +197,12 @@ public final class Member {
     return LeaseStore.minTtlSeconds(config.timing().electionMillis());
   }
 
-  public ServiceContext services() {
+  public Services services() {
     return services;
   }
 
   public SnapshotTaker snapshotTaker() {
     return new SnapshotTaker(machine().applyLoop(), machine().state());
-  }
-
-  public Pipeline pipeline() {
-    return pipeline;
   }
 
   private MemberStorage open(Wakeups wakeups) throws StartException {

@@ -1,7 +1,7 @@
 package dev.etcdj.simulation.world;
 
+import dev.etcdj.core.pipeline.CallLifecycle;
 import dev.etcdj.server.admission.memory.MemoryPool;
-import dev.etcdj.server.api.pipeline.CallLifecycle;
 import dev.etcdj.simulation.check.Broken;
 
 /// Checks that a member's memory pool is back at its baseline whenever no call is open. The pool

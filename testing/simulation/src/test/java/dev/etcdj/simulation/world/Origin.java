@@ -1,8 +1,8 @@
 package dev.etcdj.simulation.world;
 
-import dev.etcdj.server.api.pipeline.CallExecutor;
-import dev.etcdj.server.api.pipeline.CallOrigin;
-import dev.etcdj.server.api.pipeline.Caller;
+import dev.etcdj.core.pipeline.CallExecutor;
+import dev.etcdj.core.pipeline.CallOrigin;
+import dev.etcdj.core.pipeline.Caller;
 
 /// An anonymous client on a connection of its own, whose event loop is the simulation's thread.
 public final class Origin implements CallOrigin, CallExecutor {

@@ -3,6 +3,10 @@ package dev.etcdj.server.api.service.cluster;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import com.google.protobuf.MessageLite;
+import dev.etcdj.core.pipeline.Caller;
+import dev.etcdj.core.pipeline.Pipeline;
+import dev.etcdj.core.pipeline.TestClient;
+import dev.etcdj.core.pipeline.UnaryOperation;
 import dev.etcdj.core.statemachine.apply.ScriptedRaft;
 import dev.etcdj.proto.etcdserverpb.Member;
 import dev.etcdj.proto.etcdserverpb.MemberAddRequest;
@@ -13,11 +17,7 @@ import dev.etcdj.proto.etcdserverpb.MemberRemoveRequest;
 import dev.etcdj.proto.etcdserverpb.MemberUpdateRequest;
 import dev.etcdj.proto.etcdserverpb.MemberUpdateResponse;
 import dev.etcdj.proto.status.RpcError;
-import dev.etcdj.server.api.pipeline.Caller;
-import dev.etcdj.server.api.pipeline.Pipeline;
-import dev.etcdj.server.api.pipeline.ServiceFixture;
-import dev.etcdj.server.api.pipeline.TestClient;
-import dev.etcdj.server.api.pipeline.UnaryOperation;
+import dev.etcdj.server.api.service.ServiceFixture;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -34,7 +34,7 @@ class ClusterOperationsTest {
 
   /// The error's text, or nothing and a [#reply].
   private <Q extends MessageLite> String ask(String user, UnaryOperation<Q> operation, Q request) {
-    TestClient client = new TestClient(pipeline);
+    TestClient client = ServiceFixture.connect(pipeline);
     client.caller = new Caller(user, null, null);
     TestClient.Exchange exchange = client.call(operation, request);
     member.machine.run();
@@ -45,21 +45,21 @@ class ClusterOperationsTest {
   private String add(String user, String... urls) {
     return ask(
         user,
-        new ClusterOperations.MemberAdd(member.context),
+        new ClusterOperations.MemberAdd(member.changes, member.headers),
         MemberAddRequest.newBuilder().addAllPeerURLs(List.of(urls)).build());
   }
 
   private String remove(String user) {
     return ask(
         user,
-        new ClusterOperations.MemberRemove(member.context),
+        new ClusterOperations.MemberRemove(member.changes, member.headers),
         MemberRemoveRequest.newBuilder().setID(ScriptedRaft.SELF).build());
   }
 
   private String update(String user, long id, String... urls) {
     return ask(
         user,
-        new ClusterOperations.MemberUpdate(member.context),
+        new ClusterOperations.MemberUpdate(member.changes, member.headers),
         MemberUpdateRequest.newBuilder().setID(id).addAllPeerURLs(List.of(urls)).build());
   }
 
@@ -100,7 +100,8 @@ class ClusterOperationsTest {
   void theListIsByIdAndAMemberHasNoNameBeforeItStarts() throws Exception {
     assertEquals("", add("", "http://a:1"));
     long id = MemberAddResponse.parseFrom(reply).getMember().getID();
-    ClusterOperations.MemberList list = new ClusterOperations.MemberList(member.context);
+    ClusterOperations.MemberList list =
+        new ClusterOperations.MemberList(member.machine.membership, member.headers);
     int rounds = member.raft.readIndexes.size();
 
     assertEquals("", ask("", list, MemberListRequest.getDefaultInstance()));

@@ -2,8 +2,8 @@ package dev.etcdj.server.api.service.maintenance;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import dev.etcdj.core.pipeline.RecordingCall;
 import dev.etcdj.proto.etcdserverpb.HashRequest;
-import dev.etcdj.server.api.pipeline.RecordingCall;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;

@@ -1,32 +1,31 @@
-package dev.etcdj.server.api.service.kv;
+package dev.etcdj.server.admission.policy;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
-import dev.etcdj.core.statemachine.auth.AuthInfo;
+import dev.etcdj.core.pipeline.CallExecutor;
+import dev.etcdj.core.pipeline.CallOrigin;
+import dev.etcdj.core.pipeline.Caller;
+import dev.etcdj.core.pipeline.Pipeline;
+import dev.etcdj.core.pipeline.RequestObserver;
+import dev.etcdj.core.pipeline.StreamLifecycle;
+import dev.etcdj.core.pipeline.StreamTransport;
+import dev.etcdj.core.pipeline.TestClient;
+import dev.etcdj.core.service.kv.KvOperations;
 import dev.etcdj.proto.etcdserverpb.InternalRaftRequest;
 import dev.etcdj.proto.etcdserverpb.PutRequest;
 import dev.etcdj.proto.etcdserverpb.RangeRequest;
+import dev.etcdj.proto.etcdserverpb.RangeResponse;
 import dev.etcdj.proto.etcdserverpb.RangeStreamResponse;
 import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.proto.wire.WireMessage;
-import dev.etcdj.server.api.pipeline.BigReads;
-import dev.etcdj.server.api.pipeline.CallExecutor;
-import dev.etcdj.server.api.pipeline.CallOrigin;
-import dev.etcdj.server.api.pipeline.Caller;
-import dev.etcdj.server.api.pipeline.ColdReads;
-import dev.etcdj.server.api.pipeline.RecordingCall;
-import dev.etcdj.server.api.pipeline.ServiceContext;
-import dev.etcdj.server.api.pipeline.ServiceFixture;
-import dev.etcdj.server.api.pipeline.StreamLifecycle;
-import dev.etcdj.server.api.pipeline.StreamTransport;
+import dev.etcdj.server.api.service.ServiceFixture;
 import dev.etcdj.server.integration.TestMember;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.BlockingQueue;
-import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
@@ -52,8 +51,9 @@ class ColdRangeStreamTest implements StreamTransport, CallOrigin, CallExecutor {
       PutRequest put = PutRequest.newBuilder().setKey(keys.getLast()).build();
       fixture.commit(InternalRaftRequest.newBuilder().setPut(put).build());
     }
-    var operation = new KvOperations.RangeStream(cold(fixture));
-    var call = new StreamLifecycle<>(fixture.pipeline(), operation, this, this);
+    Pipeline pipeline = cold(fixture);
+    var operation = rangeStream(fixture);
+    var call = new StreamLifecycle<>(pipeline, operation, this, this);
     assertTrue(call.admit());
     call.start();
     call.onRequest(
@@ -81,7 +81,8 @@ class ColdRangeStreamTest implements StreamTransport, CallOrigin, CallExecutor {
   @Test
   void onlyAFewChunksWaitOnTheHeap() throws Exception {
     ServiceFixture fixture = new ServiceFixture();
-    var operation = new KvOperations.RangeStream(cold(fixture));
+    Pipeline pipeline = cold(fixture);
+    var operation = rangeStream(fixture);
     RangeRequest request =
         RangeRequest.newBuilder()
             .setKey(ByteString.copyFromUtf8("k"))
@@ -89,7 +90,7 @@ class ColdRangeStreamTest implements StreamTransport, CallOrigin, CallExecutor {
             .build();
     int streams = 3 * ColdReads.MAX_READS;
     for (int i = 0; i < streams; i++) {
-      var call = new StreamLifecycle<>(fixture.pipeline(), operation, this, this);
+      var call = new StreamLifecycle<>(pipeline, operation, this, this);
       assertTrue(call.admit());
       call.start();
       call.onRequest(request);
@@ -117,30 +118,24 @@ class ColdRangeStreamTest implements StreamTransport, CallOrigin, CallExecutor {
         RangeRequest.newBuilder()
             .setKey(ByteString.copyFromUtf8("k"))
             .setRangeEnd(ByteString.copyFromUtf8("l"))
+            .setSerializable(true)
             .build();
-    List<WireMessage> sent = new CopyOnWriteArrayList<>();
-    new KvOperations.Range(cold(fixture))
-        .read(new RecordingCall<>(1, request, sent), AuthInfo.NONE);
-    TestMember.await(() -> !sent.isEmpty());
-    assertEquals(50, sent.getFirst().keyCount());
+    var range = new KvOperations.Range(fixture.machine.state, fixture.headers);
+    TestClient.Exchange call = ServiceFixture.connect(cold(fixture)).call(range, request);
+    TestMember.await(() -> call.response != null);
+    assertEquals(50, RangeResponse.parseFrom(call.response).getKvsCount());
   }
 
-  private static ServiceContext cold(ServiceFixture fixture) {
-    ServiceContext base = fixture.context;
-    var limits = new BigReads.Limits(100, 1 << 30, -1, null);
-    return new ServiceContext(
-        base.limits(),
-        base.state(),
-        base.consensus(),
-        base.leases(),
-        base.watches(),
-        base.timers(),
-        base.headers(),
-        new BigReads(
-            limits, fixture.admission.largeReads(), fixture.admission.listThreads(), _ -> {}),
-        base.admission(),
-        base.snapshots(),
-        base.watchTimes());
+  private static KvOperations.RangeStream rangeStream(ServiceFixture fixture) {
+    return new KvOperations.RangeStream(
+        fixture.machine.state, fixture.headers, fixture.machine.reads, 1_572_864);
+  }
+
+  private static Pipeline cold(ServiceFixture fixture) {
+    OverloadControl policy = fixture.overloadControl(fixture.admission, -1, _ -> {});
+    return fixture
+        .nodeServices(fixture.watches, policy, fixture.authenticator, RequestObserver.NONE)
+        .pipeline();
   }
 
   @Override

@@ -1,34 +1,30 @@
-package dev.etcdj.server.api.pipeline;
+package dev.etcdj.core.pipeline;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.MessageLite;
 import dev.etcdj.core.consensus.read.ReadCallback;
-import dev.etcdj.core.refusal.RefusalReason;
+import dev.etcdj.core.node.NodeFixture;
+import dev.etcdj.core.service.kv.KvOperations;
+import dev.etcdj.core.service.lease.LeaseOperations;
+import dev.etcdj.core.service.watch.WatchOperations;
 import dev.etcdj.core.statemachine.apply.Machine;
 import dev.etcdj.core.statemachine.auth.AuthInfo;
-import dev.etcdj.proto.etcdserverpb.AlarmRequest;
 import dev.etcdj.proto.etcdserverpb.AuthDisableRequest;
-import dev.etcdj.proto.etcdserverpb.DowngradeRequest;
 import dev.etcdj.proto.etcdserverpb.InternalRaftRequest;
 import dev.etcdj.proto.etcdserverpb.LeaseGrantRequest;
 import dev.etcdj.proto.etcdserverpb.LeaseTimeToLiveRequest;
 import dev.etcdj.proto.etcdserverpb.PutRequest;
 import dev.etcdj.proto.etcdserverpb.RangeRequest;
 import dev.etcdj.proto.etcdserverpb.RequestHeader;
-import dev.etcdj.proto.etcdserverpb.RequestOp;
-import dev.etcdj.proto.etcdserverpb.TxnRequest;
-import dev.etcdj.proto.etcdserverpb.WatchRequest;
+import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.proto.status.RpcError;
-import dev.etcdj.server.api.service.kv.KvOperations;
-import dev.etcdj.server.api.service.lease.LeaseOperations;
-import dev.etcdj.server.api.service.maintenance.Downgrade;
-import dev.etcdj.server.api.service.maintenance.MaintenanceOperations;
+import dev.etcdj.proto.wire.WireMessage;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeEach;
@@ -41,7 +37,7 @@ class PipelineTest {
   private final List<String> stages = new ArrayList<>();
   private @Nullable ReadCallback waiting;
   private boolean known = true;
-  private final ServiceFixture member = new ServiceFixture();
+  private final NodeFixture member = new NodeFixture();
   private Pipeline pipeline;
   private KvOperations.Range range;
 
@@ -55,7 +51,7 @@ class PipelineTest {
               waiting = callback;
               return known ? member.now("alice") : null;
             });
-    range = new KvOperations.Range(member.context);
+    range = new KvOperations.Range(member.machine.state, member.headers);
   }
 
   private TestClient client() {
@@ -90,45 +86,6 @@ class PipelineTest {
     assertEquals(List.of(), stages);
   }
 
-  /// Who may not do something is not told what is wrong with his request.
-  @Test
-  void someRequestsAreLookedAtAfterTheirCaller() {
-    DowngradeRequest downgrade = DowngradeRequest.newBuilder().setVersion("rubbish").build();
-    AlarmRequest alarm = AlarmRequest.newBuilder().setActionValue(7).build();
-    assertEquals(
-        List.of(RpcError.PERMISSION_DENIED.text()),
-        errors(new Downgrade(member.context), downgrade));
-    assertEquals(
-        List.of(RpcError.PERMISSION_DENIED.text()),
-        errors(new MaintenanceOperations.Alarm(member.context), alarm));
-  }
-
-  /// A crowd of them filled the heap, although each came in a few kilobytes.
-  @Test
-  void transactionsOfManyOperationsCountAgainstThePool() {
-    var txn = new KvOperations.Txn(member.context);
-    TxnRequest many = reads(100);
-    TestClient.Exchange first = client().call(txn, many);
-    assertEquals("", first.error);
-    // Each takes 56 KB, so that 65 fill seven eighths of the pool.
-    for (int i = 1; i < 65; i++) {
-      assertEquals("", client().call(txn, many).error);
-    }
-    assertEquals(List.of(RpcError.REQUEST_TOO_MANY_REQUESTS.text()), errors(txn, many));
-    assertEquals(List.of(), errors(txn, reads(4)), "a small one");
-    assertEquals(1, member.admission.refusedTotal(RefusalReason.REQUEST_MEMORY));
-    first.close();
-    assertEquals(List.of(), errors(txn, many));
-  }
-
-  private static TxnRequest reads(int count) {
-    RequestOp read =
-        RequestOp.newBuilder()
-            .setRequestRange(RangeRequest.newBuilder().setKey(ByteString.copyFromUtf8("a")))
-            .build();
-    return TxnRequest.newBuilder().addAllSuccess(Collections.nCopies(count, read)).build();
-  }
-
   private <Q extends MessageLite> List<String> errors(UnaryOperation<Q> operation, Q request) {
     TestClient.Exchange call = client().call(operation, request);
     member.machine.run();
@@ -149,7 +106,8 @@ class PipelineTest {
             .build());
     pipeline = member.pipeline((_, _) -> new AuthInfo("alice", 1));
     LeaseTimeToLiveRequest request = LeaseTimeToLiveRequest.newBuilder().setID(1).build();
-    LeaseOperations.TimeToLive operation = new LeaseOperations.TimeToLive(member.context);
+    LeaseOperations.TimeToLive operation =
+        new LeaseOperations.TimeToLive(member.machine.state, member.headers, member.renewals);
     assertEquals(List.of(), errors(operation, request));
     assertEquals(
         List.of(RpcError.AUTH_OLD_REVISION.text()),
@@ -199,12 +157,36 @@ class PipelineTest {
   }
 
   private List<String> errorsOfWatchThatRequiresLeader() {
-    var call = new RecordingCall<>(this, WatchRequest.getDefaultInstance(), new ArrayList<>());
-    call.requiresLeader = true;
-    Operation<?> watch = pipeline.operations().named("etcdserverpb.Watch/Watch");
-    assertNotNull(watch);
-    assertEquals(pipeline.checkPreconditions(watch, call), call.errors.isEmpty());
-    return call.errors;
+    TestClient client = client();
+    client.requiresLeader = true;
+    List<String> errors = new ArrayList<>();
+    StreamTransport transport =
+        new StreamTransport() {
+          @Override
+          public void request(int count) {}
+
+          @Override
+          public boolean isReady() {
+            return true;
+          }
+
+          @Override
+          public void send(WireMessage message) {}
+
+          @Override
+          public void sendStatus(@Nullable EtcdException error) {
+            errors.add(error == null ? "OK" : error.text());
+          }
+        };
+    var progress = new ProgressAfterReads(false, () -> false, () -> 0);
+    var watch =
+        new WatchOperations.Watch(member.watches, member.headers, progress, WatchTimes.NONE);
+    var call = new StreamLifecycle<>(pipeline, watch, client, transport);
+    assertTrue(call.admit());
+    call.onOpen();
+    assertEquals(call.hasEnded(), !errors.isEmpty());
+    call.close();
+    return errors;
   }
 
   @Test

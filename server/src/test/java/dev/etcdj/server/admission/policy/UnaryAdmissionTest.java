@@ -1,5 +1,6 @@
-package dev.etcdj.server.api.pipeline;
+package dev.etcdj.server.admission.policy;
 
+import static dev.etcdj.server.api.service.ServiceFixture.connect;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
@@ -7,7 +8,12 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
+import dev.etcdj.core.pipeline.Pipeline;
+import dev.etcdj.core.pipeline.TestClient;
+import dev.etcdj.core.pipeline.UnaryOperation;
 import dev.etcdj.core.refusal.RefusalReason;
+import dev.etcdj.core.service.kv.KvOperations;
+import dev.etcdj.core.service.lease.LeaseOperations;
 import dev.etcdj.core.statemachine.apply.Machine;
 import dev.etcdj.mvcc.txn.RangeQuery;
 import dev.etcdj.proto.etcdserverpb.DeleteRangeRequest;
@@ -24,9 +30,10 @@ import dev.etcdj.server.admission.Admission;
 import dev.etcdj.server.admission.Backlog;
 import dev.etcdj.server.admission.MemoryQueue;
 import dev.etcdj.server.admission.memory.MemoryPool.Use;
-import dev.etcdj.server.api.service.kv.KvOperations;
-import dev.etcdj.server.api.service.lease.LeaseOperations;
+import dev.etcdj.server.api.service.ServiceFixture;
+import dev.etcdj.server.api.service.Services;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -35,14 +42,17 @@ import org.junit.jupiter.api.Test;
 ///
 /// Method: the real pipeline, admission and store, with 800,000 bytes for responses and clients
 /// that read only when the test says so.
-class UnaryLifecycleTest {
+class UnaryAdmissionTest {
   private static final String TOO_MANY = RpcError.REQUEST_TOO_MANY_REQUESTS.text();
   private static final int VALUE_BYTES = 300_000;
 
   private final ServiceFixture member = new ServiceFixture();
-  private final Pipeline pipeline = member.pipeline();
-  private final KvOperations.Txn txn = new KvOperations.Txn(member.context);
-  private final KvOperations.Range range = new KvOperations.Range(member.context);
+  private final Services services = member.services();
+  private final Pipeline pipeline = services.pipeline();
+  private final KvOperations.Txn txn =
+      new KvOperations.Txn(member.machine.state, member.headers, 128);
+  private final KvOperations.Range range =
+      new KvOperations.Range(member.machine.state, member.headers);
   private final MemoryQueue memory = member.admission.responses();
 
   private static ByteString key(String key) {
@@ -81,7 +91,7 @@ class UnaryLifecycleTest {
             .addSuccess(RequestOp.newBuilder().setRequestPut(put(written, bytes)))
             .addSuccess(RequestOp.newBuilder().setRequestRange(get(read)))
             .build();
-    return new TestClient(pipeline).call(txn, request);
+    return connect(pipeline).call(txn, request);
   }
 
   /// Two responses that nobody reads, so that a third has no room.
@@ -119,7 +129,7 @@ class UnaryLifecycleTest {
             .setRangeEnd(key("m"))
             .setPrevKv(true)
             .build();
-    new TestClient(pipeline).call(new KvOperations.DeleteRange(member.context), delete);
+    connect(pipeline).call(new KvOperations.DeleteRange(member.headers), delete);
     member.machine.run();
     assertTrue(exists("large"));
     assertEquals(1, memory.waiting());
@@ -163,7 +173,7 @@ class UnaryLifecycleTest {
   void aReadWithoutRoomHoldsNothingAndIsServedLater() throws Exception {
     List<TestClient.Exchange> unread = fillTheMemory();
     long used = memory.usedBytes();
-    TestClient.Exchange read = new TestClient(pipeline).call(range, get("large"));
+    TestClient.Exchange read = connect(pipeline).call(range, get("large"));
     assertNull(read.response);
     assertEquals(used, memory.usedBytes());
 
@@ -174,7 +184,7 @@ class UnaryLifecycleTest {
   @Test
   void aClientThatDoesNotReadDelaysOnlyItself() {
     store("large", 250_000);
-    TestClient stalled = new TestClient(pipeline);
+    TestClient stalled = connect(pipeline);
     for (int i = 0; i < 10; i++) {
       assertEquals(i < 2, stalled.call(range, get("large")).response != null);
     }
@@ -184,13 +194,13 @@ class UnaryLifecycleTest {
   @Test
   void onlyAClientThatTakesNothingIsCutOffAndOnlyWhenOthersWait() {
     store("large", VALUE_BYTES);
-    TestClient slow = new TestClient(pipeline);
-    TestClient stalled = new TestClient(pipeline);
+    TestClient slow = connect(pipeline);
+    TestClient stalled = connect(pipeline);
     slow.call(range, get("large"));
     stalled.call(range, get("large"));
     for (int second = 0; second < 120; second++) {
       if (second == 60) {
-        assertNull(new TestClient(pipeline).call(range, get("large")).response);
+        assertNull(connect(pipeline).call(range, get("large")).response);
       }
       if (second < 70) {
         assertFalse(stalled.disconnected);
@@ -215,11 +225,14 @@ class UnaryLifecycleTest {
     fallBehind();
     TestClient.Exchange write = putAndGet("/a/3", 1, "x");
     assertFalse(exists("/a/3"));
-    assertNotNull(new TestClient(pipeline).call(range, get("/a/1")).response);
+    assertNotNull(connect(pipeline).call(range, get("/a/1")).response);
     assertNotNull(putAndGet("/b/1", 1, "x").response);
     LeaseGrantRequest request = LeaseGrantRequest.newBuilder().setID(1).setTTL(60).build();
     TestClient.Exchange grant =
-        new TestClient(pipeline).call(new LeaseOperations.Grant(member.context), request);
+        connect(pipeline)
+            .call(
+                new LeaseOperations.Grant(member.machine.state, member.headers, member.machine.ids),
+                request);
     member.machine.run();
     assertNotNull(grant.response);
     assertEquals(1, member.admission.delayedTotal());
@@ -282,14 +295,45 @@ class UnaryLifecycleTest {
   @Test
   void aComposedCallIsNotRefusedAfterItsFirstWrite() {
     @SuppressWarnings("unchecked")
-    var lock = (UnaryOperation<LockRequest>) pipeline.operations().named("v3lockpb.Lock/Lock");
+    var lock = (UnaryOperation<LockRequest>) services.operations().named("v3lockpb.Lock/Lock");
     LockRequest request = LockRequest.newBuilder().setName(key("lock")).build();
     // The lease is granted, and then raft has no room for the transaction.
-    TestClient.Exchange call = new TestClient(pipeline).call(lock, request);
+    TestClient.Exchange call = connect(pipeline).call(lock, request);
     member.raft.accept = false;
     member.machine.run();
     assertEquals(RpcError.TIMEOUT.text(), call.error);
 
-    assertEquals(TOO_MANY, new TestClient(pipeline).call(lock, request).error);
+    assertEquals(TOO_MANY, connect(pipeline).call(lock, request).error);
+  }
+
+  /// A crowd of them filled the heap, although each came in a few kilobytes.
+  @Test
+  void transactionsOfManyOperationsCountAgainstThePool() {
+    TxnRequest many = reads(100);
+    TestClient.Exchange first = connect(pipeline).call(txn, many);
+    assertEquals("", first.error);
+    // Each takes 56 KB, so that 65 fill seven eighths of the pool.
+    for (int i = 1; i < 65; i++) {
+      assertEquals("", connect(pipeline).call(txn, many).error);
+    }
+    assertEquals(TOO_MANY, error(many));
+    assertEquals("", error(reads(4)), "a small one");
+    assertEquals(1, member.admission.refusedTotal(RefusalReason.REQUEST_MEMORY));
+    first.close();
+    assertEquals("", error(many));
+  }
+
+  private static TxnRequest reads(int count) {
+    RequestOp read =
+        RequestOp.newBuilder()
+            .setRequestRange(RangeRequest.newBuilder().setKey(ByteString.copyFromUtf8("a")))
+            .build();
+    return TxnRequest.newBuilder().addAllSuccess(Collections.nCopies(count, read)).build();
+  }
+
+  private String error(TxnRequest request) {
+    TestClient.Exchange call = connect(pipeline).call(txn, request);
+    member.machine.run();
+    return call.error;
   }
 }

@@ -1,19 +1,17 @@
-package dev.etcdj.server.api.service.auth;
+package dev.etcdj.core.service.auth;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import dev.etcdj.core.consensus.read.ReadCallback;
+import dev.etcdj.core.node.NodeFixture;
+import dev.etcdj.core.pipeline.Caller;
+import dev.etcdj.core.pipeline.RecordingCall;
 import dev.etcdj.core.statemachine.auth.AuthInfo;
-import dev.etcdj.proto.etcdserverpb.InternalAuthenticateRequest;
-import dev.etcdj.proto.etcdserverpb.InternalRaftRequest;
 import dev.etcdj.proto.etcdserverpb.RangeRequest;
 import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.proto.status.RpcError;
-import dev.etcdj.server.api.pipeline.Caller;
-import dev.etcdj.server.api.pipeline.RecordingCall;
-import dev.etcdj.server.api.pipeline.ServiceFixture;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
@@ -22,9 +20,8 @@ import org.junit.jupiter.api.Test;
 /// Guarantees who a caller is, from what he sends along. Method: tokens that the log makes, at a
 /// member without ports. Source: auth.md AUTH-40..43, AUTH-55..57.
 class TokenAuthenticatorTest {
-  private final ServiceFixture member = new ServiceFixture();
+  private final NodeFixture member = new NodeFixture();
   private final List<String> woken = new ArrayList<>();
-  private TokenAuthenticator authenticator;
 
   private final ReadCallback waiting =
       new ReadCallback() {
@@ -42,28 +39,18 @@ class TokenAuthenticatorTest {
   @BeforeEach
   void start() {
     member.enableAuth();
-    authenticator = new TokenAuthenticator(member.context, member.credentials.tokens());
-  }
-
-  private String logIn(String user) {
-    member.commit(
-        InternalRaftRequest.newBuilder()
-            .setAuthenticate(
-                InternalAuthenticateRequest.newBuilder().setName(user).setSimpleToken("letters"))
-            .build());
-    return "letters." + member.raft.log.size();
   }
 
   private AuthInfo who(String token, String certificateName) {
     RecordingCall<RangeRequest> call =
         new RecordingCall<>(1, RangeRequest.getDefaultInstance(), new ArrayList<>());
     call.caller = new Caller(token, certificateName, null);
-    return authenticator.authenticate(call, waiting);
+    return member.authenticator.authenticate(call, waiting);
   }
 
   @Test
   void aTokenStandsForItsUser() {
-    String token = logIn("alice");
+    String token = member.logIn("alice");
     assertEquals(member.now("alice"), who(token, null));
     assertEquals(member.now("alice"), who("Bearer " + token, "root"));
     member.grantRole("alice", "root");
@@ -95,8 +82,8 @@ class TokenAuthenticatorTest {
 
   @Test
   void anUnusedTokenEnds() {
-    String used = logIn("alice");
-    String unused = logIn("alice");
+    String used = member.logIn("alice");
+    String unused = member.logIn("alice");
     for (int i = 0; i < 4; i++) {
       member.machine.advance(200 * dev.etcdj.core.statemachine.apply.Machine.SECOND);
       assertEquals(member.now("alice"), who(used, null));

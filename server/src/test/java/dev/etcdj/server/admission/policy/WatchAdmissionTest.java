@@ -1,10 +1,17 @@
-package dev.etcdj.server.api.service.watch;
+package dev.etcdj.server.admission.policy;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
+import dev.etcdj.core.node.NodeServices;
+import dev.etcdj.core.pipeline.CallExecutor;
+import dev.etcdj.core.pipeline.CallOrigin;
+import dev.etcdj.core.pipeline.Caller;
+import dev.etcdj.core.pipeline.RequestObserver;
+import dev.etcdj.core.pipeline.StreamLifecycle;
+import dev.etcdj.core.pipeline.StreamTransport;
 import dev.etcdj.mvcc.KvStore;
 import dev.etcdj.mvcc.WriteTxn;
 import dev.etcdj.mvcc.backend.BackendOptions;
@@ -22,16 +29,7 @@ import dev.etcdj.server.admission.Backlog;
 import dev.etcdj.server.admission.Flow;
 import dev.etcdj.server.admission.memory.MemoryPool;
 import dev.etcdj.server.admission.memory.SizeLimits;
-import dev.etcdj.server.api.pipeline.BackgroundTurns;
-import dev.etcdj.server.api.pipeline.CallExecutor;
-import dev.etcdj.server.api.pipeline.CallOrigin;
-import dev.etcdj.server.api.pipeline.Caller;
-import dev.etcdj.server.api.pipeline.Pipeline;
-import dev.etcdj.server.api.pipeline.ServiceContext;
-import dev.etcdj.server.api.pipeline.ServiceFixture;
-import dev.etcdj.server.api.pipeline.StreamLifecycle;
-import dev.etcdj.server.api.pipeline.StreamTransport;
-import dev.etcdj.server.api.service.auth.TokenAuthenticator;
+import dev.etcdj.server.api.service.ServiceFixture;
 import dev.etcdj.server.api.service.lock.InProcessClient;
 import dev.etcdj.server.cluster.reconfig.ChangesFixture;
 import java.util.ArrayDeque;
@@ -44,7 +42,7 @@ import org.junit.jupiter.api.Test;
 /// Guarantee: a watch stream with a backlog sends many events per flush, clients that do not read
 /// hold bounded memory, and only waiting for the server counts as backlog. Method: real handlers
 /// and a real hub over a transport and an event loop that the test drives step by step.
-final class WatchHandlerTest {
+final class WatchAdmissionTest {
   private static final ByteString KEY = ByteString.copyFromUtf8("pod");
   private static final WatchCreateRequest QUIET =
       WatchCreateRequest.newBuilder().setKey(ByteString.copyFromUtf8("quiet")).build();
@@ -78,10 +76,12 @@ final class WatchHandlerTest {
           fixture.machine.state.leases(),
           hub,
           new KvStore.Options(1_000, 0, () -> 0, () -> {}));
-  private final ServiceContext context = withHub(fixture.context);
-  private final Pipeline pipeline =
-      new Pipeline(context, new TokenAuthenticator(context, fixture.credentials.tokens()));
-  private final WatchOperations.Watch operation = new WatchOperations.Watch(context);
+  private final NodeServices services =
+      fixture.nodeServices(
+          hub,
+          fixture.overloadControl(admission, Long.MAX_VALUE, Runnable::run),
+          fixture.authenticator,
+          RequestObserver.NONE);
   private final Queue<Runnable> tasks = new ArrayDeque<>();
   private final Queue<Runnable> afterPoll = new ArrayDeque<>();
   private final Queue<Timer> timers = new ArrayDeque<>();
@@ -90,7 +90,7 @@ final class WatchHandlerTest {
 
   private final class Client implements StreamTransport, CallOrigin, CallExecutor {
     final StreamLifecycle<WatchRequest> call =
-        new StreamLifecycle<>(pipeline, operation, this, this);
+        new StreamLifecycle<>(services.pipeline(), services.watch(), this, this);
     final List<WatchResponse> cancellations = new ArrayList<>();
     final List<String> ending = new ArrayList<>();
     int events;
@@ -119,6 +119,10 @@ final class WatchHandlerTest {
       call.start();
       call.onRequest(WatchRequest.newBuilder().setCreateRequest(create).build());
       queuedBytes = 0;
+    }
+
+    StreamAdmission permit() {
+      return (StreamAdmission) call.permit();
     }
 
     /// Takes all that is queued, and lets the stream take its next turn.
@@ -226,20 +230,8 @@ final class WatchHandlerTest {
     }
   }
 
-  private ServiceContext withHub(ServiceContext base) {
+  WatchAdmissionTest() {
     hub.attach(store);
-    return new ServiceContext(
-        base.limits(),
-        base.state(),
-        base.consensus(),
-        base.leases(),
-        hub,
-        base.timers(),
-        base.headers(),
-        base.bigReads(),
-        admission,
-        base.snapshots(),
-        base.watchTimes());
   }
 
   private void runTasks() {
@@ -382,11 +374,11 @@ final class WatchHandlerTest {
   void historyIsKeptForAClientThatHasRoomOrTakesBytes() {
     Client client = new Client();
     List<String> renewals = new ArrayList<>();
-    var handler = (WatchHandler) pipeline.open(operation, client.call);
+    var watch = (WatchAdmission) client.permit().openWatch(hub, () -> {});
     for (String state : List.of("ready", "full", "slow", "stalled")) {
       client.queuedBytes = state.equals("ready") ? 0 : BUFFER_BYTES;
       client.takenBytes += state.equals("slow") ? 1 : 0;
-      handler.runIfReading(() -> renewals.add(state));
+      watch.runIfReading(() -> renewals.add(state));
       runTasks();
     }
     assertEquals(List.of("ready", "slow"), renewals);
@@ -422,15 +414,15 @@ final class WatchHandlerTest {
     full.queuedBytes = BUFFER_BYTES;
     // The first payment is the watcher, and the second the stream.
     for (int i = 0; i < 3; i++) {
-      reading.call.shed(1);
-      full.call.shed(1);
+      reading.permit().shed(1);
+      full.permit().shed(1);
     }
     assertTrue(full.disconnected);
     assertTrue(reading.call.hasEnded());
     assertFalse(reading.disconnected);
 
-    reading.call.endIfStalled(0);
-    reading.call.endIfStalled(Admission.STALL_NANOS);
+    reading.permit().endIfStalled(0);
+    reading.permit().endIfStalled(Admission.STALL_NANOS);
     assertTrue(reading.disconnected);
   }
 
@@ -559,8 +551,8 @@ final class WatchHandlerTest {
     fixture.machine.connections = _ -> 1;
     fixture.machine.logShortage = "full";
     fixture.health.refresh();
-    client.call.endIfMemberSheds();
-    plain.call.endIfMemberSheds();
+    client.permit().endIfMemberSheds();
+    plain.permit().endIfMemberSheds();
     assertEquals(
         List.of("revision " + store.revision(), "etcdserver: server stopped"), client.ending);
     assertEquals(List.of("etcdserver: server stopped"), plain.ending);

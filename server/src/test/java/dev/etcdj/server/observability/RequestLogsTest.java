@@ -1,5 +1,6 @@
-package dev.etcdj.server.api.pipeline;
+package dev.etcdj.server.observability;
 
+import static dev.etcdj.server.api.service.ServiceFixture.connect;
 import static dev.etcdj.server.integration.TestMember.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
@@ -10,15 +11,21 @@ import ch.qos.logback.core.read.ListAppender;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
 import com.google.protobuf.ByteString;
-import dev.etcdj.core.statemachine.apply.EntryTimes;
-import dev.etcdj.core.statemachine.state.ApplyResult;
+import dev.etcdj.core.pipeline.CallLifecycle;
+import dev.etcdj.core.pipeline.Pipeline;
+import dev.etcdj.core.pipeline.RequestObserver;
+import dev.etcdj.core.pipeline.RequestRecord;
+import dev.etcdj.core.pipeline.TestClient;
+import dev.etcdj.core.pipeline.TestRecord;
+import dev.etcdj.core.pipeline.UnaryLifecycle;
+import dev.etcdj.core.pipeline.UnaryOperation.Route;
+import dev.etcdj.core.service.kv.KvOperations;
 import dev.etcdj.proto.etcdjpb.SlowRequestsRequest;
 import dev.etcdj.proto.etcdjpb.SlowRequestsResponse;
 import dev.etcdj.proto.etcdserverpb.PutRequest;
 import dev.etcdj.proto.etcdserverpb.RangeRequest;
 import dev.etcdj.proto.status.RpcError;
-import dev.etcdj.server.api.pipeline.UnaryOperation.Route;
-import dev.etcdj.server.api.service.kv.KvOperations;
+import dev.etcdj.server.api.service.ServiceFixture;
 import dev.etcdj.server.config.LogConfig;
 import dev.etcdj.server.observability.audit.AuditLog;
 import dev.etcdj.server.observability.slowlog.SlowLines;
@@ -36,11 +43,11 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.slf4j.LoggerFactory;
 
-/// Guarantee: each request is reported once with its stages, the slow log limits its lines and
-/// counts the rest (LIM-13), and the audit log says when it does not know an outcome.
+/// Guarantee: the slow log limits its lines and counts the rest (LIM-13), and the audit log says
+/// when it does not know an outcome.
 ///
 /// Method: the real pipeline and store, with a clock that the test moves.
-class RequestRecordTest implements RequestObserver {
+class RequestLogsTest implements RequestObserver {
   private static final long MILLIS = 1_000_000;
   private static final InstantSource WALL = InstantSource.fixed(Instant.EPOCH);
   private static final PutRequest PUT =
@@ -48,8 +55,8 @@ class RequestRecordTest implements RequestObserver {
   private static final RangeRequest GET = RangeRequest.newBuilder().setKey(PUT.getKey()).build();
 
   private final ServiceFixture member = new ServiceFixture();
-  private final Pipeline pipeline = member.pipeline();
-  private final KvOperations.Put put = new KvOperations.Put(member.context);
+  private final Pipeline pipeline = member.observedPipeline(this);
+  private final KvOperations.Put put = new KvOperations.Put(member.headers);
   private final Logger logger = (Logger) LoggerFactory.getLogger(SlowLines.class);
   private final ListAppender<ILoggingEvent> lines = new ListAppender<>();
   private long now = MILLIS;
@@ -72,8 +79,7 @@ class RequestRecordTest implements RequestObserver {
   public void eventsSent(CallLifecycle<?> stream, long bytes) {}
 
   @BeforeEach
-  void observe() {
-    pipeline.operations().observe(this);
+  void captureTheLogger() {
     lines.start();
     logger.addAppender(lines);
     logger.setLevel(Level.WARN);
@@ -86,43 +92,13 @@ class RequestRecordTest implements RequestObserver {
     logger.setAdditive(true);
   }
 
-  private RequestRecord received(Route route) {
-    RequestRecord record =
-        new UnaryLifecycle<>(pipeline, put, new TestClient(pipeline), new TestClient.Exchange())
-            .record();
-    record.received(route == Route.PROPOSE ? PUT : GET, 3, route);
-    return record;
-  }
-
-  @Test
-  void theStagesOfAWriteAddUp() {
-    RequestRecord write = received(Route.PROPOSE);
-    write.proposed(now + 1);
-    write.entryApplied(ApplyResult.DONE, new EntryTimes(now + 3, now + 6, now + 10), now + 15);
-    now += 21;
-    write.end(null);
-    assertEquals(
-        "{admission=1, queue=2, fsync=3, quorum=4, apply=5, respond=6}", write.stages().toString());
-  }
-
-  @Test
-  void aRequestThatTimesOutNamesWhatItWaitedFor() {
-    RequestRecord waiting = received(Route.PROPOSE);
-    RequestRecord proposed = received(Route.PROPOSE);
-    RequestRecord read = received(Route.READ_LINEARIZABLE);
-    proposed.proposed(now + 1);
-    now += 9;
-    List<String> stages = new ArrayList<>();
-    onEnd = record -> stages.add(record.stages().toString());
-    for (RequestRecord record : List.of(waiting, proposed, read)) {
-      record.end(RpcError.TIMEOUT.exception());
-      record.closed();
-    }
-    assertEquals(List.of("{admission=9}", "{admission=1, raft=8}", "{read-index=9}"), stages);
+  private TestRecord received(Route route) {
+    var call = new UnaryLifecycle<>(pipeline, put, connect(pipeline), new TestClient.Exchange());
+    return new TestRecord(call, route == Route.PROPOSE ? PUT : GET, route);
   }
 
   private void takes(Route route, long millis) {
-    RequestRecord record = received(route);
+    TestRecord record = received(route);
     now += millis * MILLIS;
     record.end(null);
   }
@@ -145,7 +121,7 @@ class RequestRecordTest implements RequestObserver {
   @Test
   void anOverloadIsLoggedInPartAndCountedInFull() {
     onEnd = slowLog::ended;
-    List<RequestRecord> writes = new ArrayList<>();
+    List<TestRecord> writes = new ArrayList<>();
     for (int i = 0; i < 1_000; i++) {
       writes.add(received(Route.PROPOSE));
     }
@@ -171,12 +147,12 @@ class RequestRecordTest implements RequestObserver {
     try (AuditLog audit = new AuditLog(new LogConfig.Audit(file, rotation), "m", 1 << 20, WALL)) {
       audit.start();
       onEnd = audit::ended;
-      TestClient.Exchange gone = new TestClient(pipeline).call(put, PUT);
+      TestClient.Exchange gone = connect(pipeline).call(put, PUT);
       gone.close();
       member.machine.run();
       received(Route.PROPOSE).closed();
       for (RpcError error : List.of(RpcError.TIMEOUT, RpcError.PROPOSAL_DROPPED)) {
-        RequestRecord write = received(Route.PROPOSE);
+        TestRecord write = received(Route.PROPOSE);
         write.proposed(now);
         write.end(error.exception());
       }

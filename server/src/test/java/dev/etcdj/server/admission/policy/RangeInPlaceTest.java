@@ -1,4 +1,4 @@
-package dev.etcdj.server.api.service.kv;
+package dev.etcdj.server.admission.policy;
 
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -6,6 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
+import dev.etcdj.core.pipeline.RecordingCall;
+import dev.etcdj.core.pipeline.StoreRead;
 import dev.etcdj.core.statemachine.wire.PagedReplies;
 import dev.etcdj.core.statemachine.wire.Replies;
 import dev.etcdj.mvcc.KvStore;
@@ -24,11 +26,10 @@ import dev.etcdj.mvcc.txn.Txn;
 import dev.etcdj.mvcc.txn.TxnOp;
 import dev.etcdj.proto.etcdserverpb.RangeRequest;
 import dev.etcdj.proto.wire.WireMessage;
+import dev.etcdj.server.admission.Flow;
 import dev.etcdj.server.admission.MemoryQueue;
 import dev.etcdj.server.admission.memory.MemoryPool;
 import dev.etcdj.server.api.grpc.GrpcBytes;
-import dev.etcdj.server.api.pipeline.BigReads;
-import dev.etcdj.server.api.pipeline.RecordingCall;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -161,21 +162,30 @@ class RangeInPlaceTest {
     assertEquals(0, backend.openViews());
   }
 
+  private boolean isSmall(RangeQuery query, boolean cold) {
+    return ReadSize.isSmall(store, new StoreRead.OfRange(null, null, query), cold);
+  }
+
+  private boolean isSmall(List<TxnOp> ranges, boolean cold) {
+    Txn txn = new Txn(List.of(), ranges, List.of());
+    return ReadSize.isSmall(store, new StoreRead.OfTxn(null, null, txn), cold);
+  }
+
   @Test
   void manySmallRangesMakeABigTransaction() {
     put(300, 100, new Random(8));
     TxnOp page = new TxnOp.Range(query(100));
-    assertTrue(ReadSize.isSmall(store, List.of(page, page), false));
-    assertFalse(ReadSize.isSmall(store, Collections.nCopies(20, page), false));
+    assertTrue(isSmall(List.of(page, page), false));
+    assertFalse(isSmall(Collections.nCopies(20, page), false));
   }
 
   @Test
   void anEventLoopReadsOnlyAFewValuesOfAStoreThatMayBeCold() {
     put(300, 100, new Random(8));
-    assertTrue(ReadSize.isSmall(store, query(100), false));
-    assertFalse(ReadSize.isSmall(store, query(100), true));
-    assertTrue(ReadSize.isSmall(store, query(1), true));
-    assertTrue(ReadSize.isSmall(store, query(0).withCountOnly(true), true));
+    assertTrue(isSmall(query(100), false));
+    assertFalse(isSmall(query(100), true));
+    assertTrue(isSmall(query(1), true));
+    assertTrue(isSmall(query(0).withCountOnly(true), true));
   }
 
   @Test
@@ -206,7 +216,7 @@ class RangeInPlaceTest {
     Queue<Runnable> tasks = new ArrayDeque<>();
     BigReads reads =
         new BigReads(
-            new BigReads.Limits(10, 1 << 30),
+            new BigReads.Limits(10, 1 << 30, null),
             new MemoryQueue(new MemoryPool(8, 8), MemoryPool.Use.LARGE_READS, () -> 0),
             MemoryQueue.ofSlots(1),
             tasks::add);
@@ -218,6 +228,7 @@ class RangeInPlaceTest {
       AtomicReference<RangeView> opened = new AtomicReference<>();
       reads.submit(
           call,
+          Flow.NONE,
           send -> {
             try (RangeView range = store.openRange(query(0), Long.MAX_VALUE)) {
               opened.set(range);

@@ -1,5 +1,6 @@
-package dev.etcdj.server.api.pipeline;
+package dev.etcdj.server.admission.policy;
 
+import static dev.etcdj.server.api.service.ServiceFixture.connect;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
@@ -8,6 +9,10 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.MessageLite;
 import dev.etcdj.core.membership.Member;
+import dev.etcdj.core.pipeline.Operation;
+import dev.etcdj.core.pipeline.Pipeline;
+import dev.etcdj.core.pipeline.TestClient;
+import dev.etcdj.core.pipeline.UnaryOperation;
 import dev.etcdj.core.statemachine.apply.Machine;
 import dev.etcdj.proto.etcdserverpb.AlarmRequest;
 import dev.etcdj.proto.etcdserverpb.DowngradeRequest;
@@ -19,7 +24,8 @@ import dev.etcdj.proto.etcdserverpb.StatusResponse;
 import dev.etcdj.proto.status.RpcError;
 import dev.etcdj.proto.v3lockpb.LockRequest;
 import dev.etcdj.raft.log.EntryType;
-import dev.etcdj.server.api.service.maintenance.StatusReporter;
+import dev.etcdj.server.api.service.ServiceFixture;
+import dev.etcdj.server.api.service.Services;
 import dev.etcdj.server.cluster.health.MemberHealth;
 import dev.etcdj.server.cluster.reconfig.ChangesFixture;
 import java.util.List;
@@ -35,14 +41,15 @@ class ClientSheddingTest {
   private static final RangeRequest GET = RangeRequest.newBuilder().setKey(KEY).build();
 
   private final ServiceFixture member = new ServiceFixture();
-  private final Pipeline pipeline = member.pipeline();
+  private final Services services = member.services();
+  private final Pipeline pipeline = services.pipeline();
   private byte[] apiVersion;
 
   @SuppressWarnings("unchecked")
   private <Q extends MessageLite> TestClient.Exchange call(String method, Q request) {
     String name = method.contains(".") ? method : "etcdserverpb." + method;
-    var operation = (UnaryOperation<Q>) pipeline.operations().named(name);
-    TestClient client = new TestClient(pipeline);
+    var operation = (UnaryOperation<Q>) services.operations().named(name);
+    TestClient client = connect(pipeline);
     client.apiVersion = apiVersion;
     TestClient.Exchange exchange = client.call(operation, request);
     member.machine.run();
@@ -121,8 +128,8 @@ class ClientSheddingTest {
     for (int seconds : new int[] {3, 30}) {
       stall(seconds);
       assertNotNull(call("KV/Range", GET.toBuilder().setSerializable(true).build()).response);
-      assertFalse(pipeline.shedding().refuses(operation("Lease/LeaseKeepAlive")));
-      assertEquals(seconds == 30, pipeline.shedding().refuses(operation("Watch/Watch")));
+      assertFalse(member.policy().shedding.refuses(operation("Lease/LeaseKeepAlive")));
+      assertEquals(seconds == 30, member.policy().shedding.refuses(operation("Watch/Watch")));
     }
   }
 
@@ -132,11 +139,11 @@ class ClientSheddingTest {
     member.machine.logShortage = "full";
     member.machine.advance(MemberHealth.PERIOD_NANOS);
     assertEquals(RETRY, call("KV/Put", PUT).error);
-    assertFalse(pipeline.shedding().refuses(operation("Lease/LeaseKeepAlive")));
+    assertFalse(member.policy().shedding.refuses(operation("Lease/LeaseKeepAlive")));
   }
 
   private Operation<?> operation(String method) {
-    return pipeline.operations().named("etcdserverpb." + method);
+    return services.operations().named("etcdserverpb." + method);
   }
 
   @Test
@@ -178,7 +185,7 @@ class ClientSheddingTest {
     assertEquals(
         List.of("etcdserver: member cannot serve: the disk of the WAL does not respond"),
         StatusResponse.parseFrom(status).getErrorsList());
-    assertTrue(new StatusReporter(member.context).linearizableRead().isCompletedExceptionally());
+    assertTrue(services.status().linearizableRead().isCompletedExceptionally());
     assertEquals(RETRY, call("Maintenance/Alarm", AlarmRequest.getDefaultInstance()).error);
   }
 

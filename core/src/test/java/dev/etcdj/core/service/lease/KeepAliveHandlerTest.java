@@ -1,11 +1,17 @@
-package dev.etcdj.server.api.service.lease;
+package dev.etcdj.core.service.lease;
 
 import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.etcdj.core.consensus.peer.PeerCalls;
+import dev.etcdj.core.node.NodeFixture;
+import dev.etcdj.core.pipeline.Pipeline;
+import dev.etcdj.core.pipeline.StreamLifecycle;
+import dev.etcdj.core.pipeline.StreamTransport;
+import dev.etcdj.core.pipeline.TestClient;
 import dev.etcdj.core.statemachine.apply.Machine;
+import dev.etcdj.core.statemachine.wire.RaftpbConfChangeCodec;
 import dev.etcdj.proto.etcdserverpb.InternalRaftRequest;
 import dev.etcdj.proto.etcdserverpb.LeaseGrantRequest;
 import dev.etcdj.proto.etcdserverpb.LeaseKeepAliveRequest;
@@ -13,13 +19,11 @@ import dev.etcdj.proto.etcdserverpb.LeaseKeepAliveResponse;
 import dev.etcdj.proto.etcdserverpb.LeaseRevokeRequest;
 import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.proto.wire.WireMessage;
-import dev.etcdj.server.api.pipeline.Pipeline;
-import dev.etcdj.server.api.pipeline.ServiceFixture;
-import dev.etcdj.server.api.pipeline.StreamLifecycle;
-import dev.etcdj.server.api.pipeline.StreamTransport;
-import dev.etcdj.server.api.pipeline.TestClient;
-import dev.etcdj.server.cluster.reconfig.ChangesFixture;
+import dev.etcdj.raft.confchange.ConfChange;
+import dev.etcdj.raft.log.Bytes;
+import dev.etcdj.raft.log.EntryType;
 import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -35,13 +39,14 @@ class KeepAliveHandlerTest {
   private static final long OVERDUE = 1;
   private static final long LIVE = 2;
 
-  private final ServiceFixture fixture = new ServiceFixture();
+  private final NodeFixture fixture = new NodeFixture();
   private final Pipeline pipeline = fixture.pipeline();
   private final List<String> received = new ArrayList<>();
   private final StreamLifecycle<LeaseKeepAliveRequest> call =
       new StreamLifecycle<>(
           pipeline,
-          new LeaseOperations.KeepAlive(fixture.context),
+          new LeaseOperations.KeepAlive(
+              fixture.machine.state, fixture.headers, fixture.renewals, fixture.machine.timers),
           new TestClient(pipeline),
           new Transport());
   private int wanted;
@@ -173,9 +178,10 @@ class KeepAliveHandlerTest {
 
   @Test
   void aSlowRoundTripIsNotRepeated() {
-    new ChangesFixture(fixture.machine)
-        .memberChanges()
-        .add(List.of("http://leader:2380"), false, _ -> {});
+    String json = "{\"id\":7,\"peerURLs\":[\"http://leader:2380\"]}";
+    Bytes context = Bytes.wrap(json.getBytes(StandardCharsets.UTF_8));
+    ConfChange add = ConfChange.single(ConfChange.Kind.ADD_NODE, 7, 0, context);
+    fixture.raft.commit(EntryType.CONF_CHANGE, new RaftpbConfChangeCodec().encode(add));
     fixture.machine.run();
     fixture.machine.membership.members().stream()
         .filter(member -> member.id() != fixture.machine.membership.self())

@@ -1,10 +1,11 @@
-package dev.etcdj.server.api.pipeline;
+package dev.etcdj.server.admission.policy;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedOutputStream;
+import dev.etcdj.core.pipeline.RecordingCall;
 import dev.etcdj.core.statemachine.wire.PagedReplies;
 import dev.etcdj.mvcc.txn.RangeQuery;
 import dev.etcdj.proto.etcdserverpb.RangeRequest;
@@ -13,6 +14,7 @@ import dev.etcdj.proto.wire.WireMessage;
 import dev.etcdj.server.admission.Flow;
 import dev.etcdj.server.admission.MemoryQueue;
 import dev.etcdj.server.admission.memory.MemoryPool;
+import dev.etcdj.server.api.service.ServiceFixture;
 import dev.etcdj.server.integration.TestMember;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -28,7 +30,8 @@ class BigReadsTest {
   private final MemoryQueue memory =
       new MemoryQueue(new MemoryPool(200, 200), MemoryPool.Use.LARGE_READS, () -> 0);
   private final BigReads reads =
-      new BigReads(new BigReads.Limits(10, 1_000), memory, MemoryQueue.ofSlots(1), tasks::add);
+      new BigReads(
+          new BigReads.Limits(10, 1_000, null), memory, MemoryQueue.ofSlots(1), tasks::add);
 
   private final List<WireMessage> sent = new ArrayList<>();
 
@@ -49,7 +52,7 @@ class BigReadsTest {
   private RecordingCall<RangeRequest> submit(int connection, BigReads.Read read) {
     RecordingCall<RangeRequest> call =
         new RecordingCall<>(connection, RangeRequest.getDefaultInstance(), sent);
-    reads.submit(call, read, () -> new PagedReplies.Reply(new Sized(0), List.of()));
+    reads.submit(call, Flow.NONE, read, () -> new PagedReplies.Reply(new Sized(0), List.of()));
     return call;
   }
 
@@ -86,9 +89,9 @@ class BigReadsTest {
     for (int i = 0; i < 11; i++) {
       String key = i < 10 ? "/lister/" + i + "/" : "/quiet/";
       var call = new RecordingCall<>(1, RangeRequest.getDefaultInstance(), sent);
-      call.flow = Flow.of("", ByteString.copyFromUtf8(key));
       reads.submit(
           call,
+          Flow.of("", ByteString.copyFromUtf8(key)),
           send -> {
             order.add(key);
             send.accept(new Sized(1));
@@ -186,7 +189,8 @@ class BigReadsTest {
     ServiceFixture member = new ServiceFixture();
     MemoryQueue pieces = member.admission.largeReads();
     MemoryQueue threads = MemoryQueue.ofSlots(1);
-    BigReads lists = new BigReads(new BigReads.Limits(10, 1_000), pieces, threads, Runnable::run);
+    BigReads lists =
+        new BigReads(new BigReads.Limits(10, 1_000, null), pieces, threads, Runnable::run);
     RangeQuery query = RangeQuery.of(ByteString.copyFromUtf8("k"), ByteString.EMPTY);
     WireMessage large = new Sized(10 << 20);
     List<WireMessage> responses = new CopyOnWriteArrayList<>();
@@ -197,6 +201,7 @@ class BigReadsTest {
       calls.add(call);
       lists.submit(
           call,
+          Flow.NONE,
           send -> send.accept(large),
           () -> new PagedReplies.Reply(large, List.of(member.machine.kv.pageRange(query, 1_000))));
     }

@@ -1,4 +1,4 @@
-package dev.etcdj.server.api.service.kv;
+package dev.etcdj.core.service.kv;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 

@@ -1,8 +1,9 @@
-package dev.etcdj.server.api.pipeline;
+package dev.etcdj.core.pipeline;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import com.google.protobuf.ByteString;
+import dev.etcdj.core.statemachine.apply.Machine;
 import dev.etcdj.mvcc.KvStore;
 import dev.etcdj.mvcc.WriteTxn;
 import dev.etcdj.mvcc.backend.BackendOptions;
@@ -41,7 +42,7 @@ final class ProgressAfterReadsTest {
   private final KvStore store =
       KvStore.open(
           new MemoryBackend(BackendOptions.of(() -> 0, () -> {})),
-          new ServiceFixture().machine.state.leases(),
+          new Machine().state.leases(),
           (revision, events) -> commits.add(() -> hub.committed(revision, events)),
           new KvStore.Options(1_000, 0, () -> 0, () -> {}));
   private ProgressAfterReads reads = gate(true);

@@ -1,13 +1,13 @@
-package dev.etcdj.server.api.service.kv;
+package dev.etcdj.core.service.kv;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import dev.etcdj.core.node.NodeFixture;
+import dev.etcdj.core.pipeline.RecordingCall;
 import dev.etcdj.core.statemachine.state.ApplyResult;
 import dev.etcdj.mvcc.backend.WriteBatch;
 import dev.etcdj.proto.etcdserverpb.CompactionRequest;
 import dev.etcdj.proto.status.RpcError;
-import dev.etcdj.server.api.pipeline.RecordingCall;
-import dev.etcdj.server.api.pipeline.ServiceFixture;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 /// Guarantee: who waits for a compaction's physical work gets an answer that fits, also when a
 /// leader's snapshot replaces the store meanwhile.
 class CompactOperationTest {
-  private final ServiceFixture fixture = new ServiceFixture();
+  private final NodeFixture fixture = new NodeFixture();
 
   @Test
   void aStoreThatIsReplacedRefusesWhoWaitsForIt() {
@@ -26,7 +26,7 @@ class CompactOperationTest {
     RecordingCall<CompactionRequest> call =
         new RecordingCall<>(
             this, CompactionRequest.newBuilder().setPhysical(true).build(), new ArrayList<>());
-    new KvOperations.Compact(fixture.context)
+    new KvOperations.Compact(fixture.machine.state, fixture.headers)
         .answer(call, new ApplyResult.Compacted(1, null, done));
     assertEquals(List.of(), call.errors);
     fixture.machine.kv.close();

@@ -1,4 +1,4 @@
-package dev.etcdj.server.api.pipeline;
+package dev.etcdj.core.pipeline;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
