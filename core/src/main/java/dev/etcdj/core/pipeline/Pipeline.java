@@ -113,9 +113,7 @@ public final class Pipeline {
   /// and [#resume] continues it.
   private <Q extends MessageLite> void authenticate(UnaryLifecycle<Q> call) {
     call.enter(Stage.AUTHENTICATE);
-    if (call.route() == Route.PROPOSE && writes.proposer().isStopped()) {
-      throw CallErrors.stopped();
-    }
+    refuseWriteIfStopped(call);
     AuthState auth = access.current();
     AuthInfo principal = access.authenticate(call.operation(), call, call);
     if (principal != null) {
@@ -161,13 +159,23 @@ public final class Pipeline {
     switch (call.stage()) {
       case READ_INDEX -> authenticate(call);
       case AUTHENTICATE -> {
+        refuseWriteIfStopped(call);
         AuthState auth = access.current();
         authorize(call, access.authenticateNow(call.operation(), call), auth);
       }
-      case ADMIT_WRITE -> execute(call);
+      case ADMIT_WRITE -> {
+        refuseWriteIfStopped(call);
+        execute(call);
+      }
       case RESPOND -> call.sendResponse();
       case RECEIVE, VALIDATE, AUTHORIZE, EXECUTE ->
           throw new IllegalStateException("a call does not wait in stage " + call.stage());
+    }
+  }
+
+  private void refuseWriteIfStopped(UnaryLifecycle<?> call) {
+    if (call.route() == Route.PROPOSE && writes.proposer().isStopped()) {
+      throw CallErrors.stopped();
     }
   }
 

@@ -32,8 +32,8 @@ import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/// Guarantee: a call that has waited for capacity is judged by the users and roles that hold when
-/// it goes on.
+/// Guarantee: a call that has waited for capacity is judged by the users, the roles and the state
+/// of the member at the time when it goes on.
 ///
 /// Method: the real pipeline, admission and tokens. `alice` may read "a" and write "b" to "d". Her
 /// write waits for the window, and her read for the memory of its response.
@@ -125,6 +125,13 @@ class WaitingCallTest {
     assertEquals(0, authentications);
     assertNotNull(readThatWaits(() -> authentications = 0).response);
     assertEquals(0, authentications);
+  }
+
+  /// A client tries another member after this error, but not after that of the quota.
+  @Test
+  void aMemberThatStopsSaysSoBeforeItChecksTheQuota() {
+    limitToTwoKeys();
+    assertRefused(RpcError.STOPPED, writeThatWaits(member.machine.proposer::refuseNew));
   }
 
   /// Two writes whose events are not sent fill the share that alice has of the window.
