@@ -18,7 +18,7 @@ public interface Agent {
   }
 
   /// Returns whether the next iteration may take long. If so, only the agent's own thread runs it.
-  default boolean isNextTurnLong() {
+  default boolean isNextIterationLong() {
     return false;
   }
 

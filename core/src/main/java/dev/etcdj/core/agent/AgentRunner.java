@@ -89,7 +89,10 @@ public final class AgentRunner implements AutoCloseable {
     Throwable failed = null;
     try {
       for (int iteration = 0;
-          hasMoreWork && !closing && iteration < MAX_INVOKER_ITERATIONS && !agent.isNextTurnLong();
+          hasMoreWork
+              && !closing
+              && iteration < MAX_INVOKER_ITERATIONS
+              && !agent.isNextIterationLong();
           iteration++) {
         // The invoker also handles work that other threads have added in the meantime.
         hasMoreWork = agent.doShortWork() || state.compareAndSet(INVOKED_AND_WOKEN, INVOKED);

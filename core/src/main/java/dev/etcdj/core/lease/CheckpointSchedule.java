@@ -198,7 +198,7 @@ final class CheckpointSchedule {
           && seconds < lease.ttlSeconds()
           // A new leader gives every lease at least `failoverNanos`, so a lease that is already at
           // or below that needs no checkpoint.
-          && lease.inheritedSeconds() * SECOND > failoverNanos) {
+          && lease.remainingOrFullTtlSeconds() * SECOND > failoverNanos) {
         taken.add(checkpoint(lease, seconds));
       }
     }
@@ -211,12 +211,12 @@ final class CheckpointSchedule {
   }
 
   /// Records that the latest proposal was applied. No earlier proposal can be applied after it.
-  void settled() {
+  void proposalApplied() {
     inFlightIds.clear();
   }
 
   /// Repeats a reset whose proposal has failed.
-  void resetAgain(LeaseDeadline deadline) {
+  void retryReset(LeaseDeadline deadline) {
     resets.add(deadline);
   }
 }

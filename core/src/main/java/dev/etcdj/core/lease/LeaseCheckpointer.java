@@ -49,16 +49,16 @@ public final class LeaseCheckpointer {
 
   /// Starts polling for due checkpoints on `timers`.
   public void start(Timers timers) {
-    lessor.onResetDue(this::look);
+    lessor.onResetDue(this::poll);
     timers.every(
         POLL_INTERVAL_NANOS,
         () -> {
           lessor.checkpointShortLeases(shortLeases.getAsBoolean());
-          look();
+          poll();
         });
   }
 
-  void look() {
+  void poll() {
     if (lessor.hasCheckpointsDue() && inFlight.compareAndSet(false, true)) {
       leadership.confirm(this::propose, () -> inFlight.set(false));
     }
@@ -70,7 +70,7 @@ public final class LeaseCheckpointer {
     if (checkpoints.isEmpty()) {
       inFlight.set(false);
       if (lessor.hasResetsDue()) {
-        look();
+        poll();
       }
       return;
     }
@@ -90,10 +90,10 @@ public final class LeaseCheckpointer {
             term,
             result -> {
               boolean applied = !(result instanceof ApplyResult.Refused);
-              lessor.checkpointsEnded(checkpoints, applied);
+              lessor.checkpointsCompleted(checkpoints, applied);
               inFlight.set(false);
               if (applied && (checkpoints.size() == maxPerEntry || lessor.hasResetsDue())) {
-                look();
+                poll();
               }
             });
   }

@@ -45,10 +45,10 @@ public final class LeaseExpirer {
 
   /// Starts polling for expired leases on `timers`.
   public void start(Timers timers) {
-    timers.every(POLL_INTERVAL_NANOS, this::look);
+    timers.every(POLL_INTERVAL_NANOS, this::poll);
   }
 
-  void look() {
+  void poll() {
     if (lessor.hasOverdue()) {
       leadership.confirm(this::revokeOverdue, () -> {});
     }
@@ -82,7 +82,7 @@ public final class LeaseExpirer {
   /// Polls again when half of the capacity is free, so that one poll starts many revokes.
   private void onRevokeCompleted() {
     if (inFlight.decrementAndGet() == MAX_IN_FLIGHT / 2) {
-      look();
+      poll();
     }
   }
 }

@@ -37,7 +37,7 @@ final class LeaseMessages {
     return (text + "\n").getBytes(StandardCharsets.UTF_8);
   }
 
-  static byte[] batch(List<Long> numbers) {
+  static byte[] encodeBatch(List<Long> numbers) {
     ByteBuffer body = ByteBuffer.allocate(numbers.size() * Long.BYTES);
     numbers.forEach(body::putLong);
     return body.array();
@@ -47,7 +47,7 @@ final class LeaseMessages {
     return body.length % Long.BYTES == 0 && body.length <= MAX_BATCH_LEASES * Long.BYTES;
   }
 
-  static List<Long> numbers(byte[] batch) {
+  static List<Long> decodeBatch(byte[] batch) {
     return LongStream.generate(ByteBuffer.wrap(batch)::getLong)
         .limit(batch.length / Long.BYTES)
         .boxed()
@@ -67,7 +67,7 @@ final class LeaseMessages {
     if (status != 200 || body.length != leases * Long.BYTES) {
       return Collections.nCopies(leases, failed());
     }
-    return numbers(body).stream().map(code -> renewal(code, sentNanos)).toList();
+    return decodeBatch(body).stream().map(code -> renewal(code, sentNanos)).toList();
   }
 
   private static LeaseOutcome<Renewal> renewal(long code, long sentNanos) {

@@ -13,5 +13,5 @@ public sealed interface LeaseOutcome<T> {
   record NotFound<T>() implements LeaseOutcome<T> {}
 
   /// No leader can give a result at the moment. The request may be retried.
-  record Unavailable<T>(RpcError why) implements LeaseOutcome<T> {}
+  record Unavailable<T>(RpcError cause) implements LeaseOutcome<T> {}
 }

@@ -118,7 +118,7 @@ public final class LeaseRenewals {
     }
     List<String> urls = member.peerUrls();
     RemoteQueues cached = remote.get();
-    if (cached == null || !cached.normal().isAt(urls, view.term())) {
+    if (cached == null || !cached.normal().matches(urls, view.term())) {
       leaderChanged();
       cached =
           new RemoteQueues(

@@ -39,17 +39,20 @@ public record LeaseRoutes(LocalLeader leader) {
   }
 
   private void batch(
-      byte[] body, PeerCalls.Answer callback, Function<LeaseOutcome<Renewal>, Long> code) {
+      byte[] body,
+      PeerCalls.ResponseCallback callback,
+      Function<LeaseOutcome<Renewal>, Long> code) {
     if (!LeaseMessages.isBatch(body)) {
       refuseMalformed(callback);
       return;
     }
     leader.renewAll(
-        LeaseMessages.numbers(body),
-        outcomes -> callback.done(200, LeaseMessages.batch(outcomes.stream().map(code).toList())));
+        LeaseMessages.decodeBatch(body),
+        outcomes ->
+            callback.done(200, LeaseMessages.encodeBatch(outcomes.stream().map(code).toList())));
   }
 
-  private void keepAlive(byte[] body, PeerCalls.Answer callback) {
+  private void keepAlive(byte[] body, PeerCalls.ResponseCallback callback) {
     try {
       long id = LeaseKeepAliveRequest.parseFrom(body).getID();
       leader.renew(
@@ -62,7 +65,7 @@ public record LeaseRoutes(LocalLeader leader) {
     }
   }
 
-  private void timeToLive(byte[] body, PeerCalls.Answer callback) {
+  private void timeToLive(byte[] body, PeerCalls.ResponseCallback callback) {
     try {
       LeaseTimeToLiveRequest query =
           LeaseInternalRequest.parseFrom(body).getLeaseTimeToLiveRequest();
@@ -78,7 +81,7 @@ public record LeaseRoutes(LocalLeader leader) {
   }
 
   private static <T> void respond(
-      PeerCalls.Answer callback, LeaseOutcome<T> outcome, Function<T, byte[]> encode) {
+      PeerCalls.ResponseCallback callback, LeaseOutcome<T> outcome, Function<T, byte[]> encode) {
     switch (outcome) {
       case Found<T>(T value) -> callback.done(200, encode.apply(value));
       case NotFound<T> _ -> callback.done(404, LeaseMessages.text(RpcError.LEASE_NOT_FOUND.text()));
@@ -95,7 +98,7 @@ public record LeaseRoutes(LocalLeader leader) {
     return cause == RpcError.LEADER_CHANGED ? 500 : 400;
   }
 
-  private static void refuseMalformed(PeerCalls.Answer callback) {
+  private static void refuseMalformed(PeerCalls.ResponseCallback callback) {
     callback.done(400, LeaseMessages.text("error unmarshalling request"));
   }
 }

@@ -139,13 +139,13 @@ public final class Lessor implements LeaseListener {
 
   /// Records that the leader of `term` is transferring leadership to this member, and will send the
   /// remaining times.
-  public synchronized void expectTimesOf(long term) {
+  public synchronized void expectRemainingTimes(long term) {
     expectedTerm = term;
   }
 
   /// Whether the previous leader's remaining time for a lease may still arrive. A time-to-live
   /// query must wait for it, because a restarted TTL cannot be shortened once a client has seen it.
-  synchronized boolean awaitsTimeOf(long id) {
+  synchronized boolean awaitsRemainingTime(long id) {
     LeaseDeadline deadline = deadlines.get(id);
     return deadline != null
         && deadline.provisional
@@ -265,7 +265,7 @@ public final class Lessor implements LeaseListener {
   @Override
   public void granted(LeaseRecord lease) {
     long now = nanoClock.getAsLong();
-    lease.grantedBy(appliedIndex.getAsLong() + 1);
+    lease.setGrantIndex(appliedIndex.getAsLong() + 1);
     lease.grantedAt(now);
     synchronized (this) {
       if (primary) {
@@ -357,7 +357,7 @@ public final class Lessor implements LeaseListener {
   }
 
   /// Takes the checkpoints and resets for one entry. If the list is not empty, the caller must call
-  /// [#checkpointsEnded] before it calls this method again.
+  /// [#checkpointsCompleted] before it calls this method again.
   synchronized List<Lease> takeCheckpoints(int max) {
     return checkpoints.take(max, nanoClock.getAsLong());
   }
@@ -365,15 +365,15 @@ public final class Lessor implements LeaseListener {
   /// Reports the outcome of proposing the checkpoints from [#takeCheckpoints].
   ///
   /// @param applied false if the proposal has failed, though its entry may still be applied
-  synchronized void checkpointsEnded(List<Lease> taken, boolean applied) {
+  synchronized void checkpointsCompleted(List<Lease> taken, boolean applied) {
     if (applied) {
-      checkpoints.settled();
+      checkpoints.proposalApplied();
       return;
     }
     for (Lease lease : taken) {
       LeaseDeadline deadline = deadlines.get(lease.getID());
       if (deadline != null && lease.getRemainingTTL() == 0) {
-        checkpoints.resetAgain(deadline);
+        checkpoints.retryReset(deadline);
       }
     }
   }

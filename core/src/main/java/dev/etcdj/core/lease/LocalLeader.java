@@ -99,7 +99,7 @@ public final class LocalLeader implements LeaseLeader {
   }
 
   private LeaseOutcome<Lessor.TimeToLive> lookUp(long id, boolean withKeys) {
-    if (lessor.awaitsTimeOf(id)) {
+    if (lessor.awaitsRemainingTime(id)) {
       return new Unavailable<>(RpcError.LEADER_CHANGED);
     }
     Lessor.TimeToLive lease = lessor.timeToLive(id, withKeys);

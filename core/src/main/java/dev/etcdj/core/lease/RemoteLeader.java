@@ -51,7 +51,7 @@ final class RemoteLeader implements LeaseLeader {
   private final LongSupplier nanoClock;
 
   /// The calls that await a response. The thread that removes a call from this set completes it.
-  private final Set<PeerCalls.Answer> pendingCalls = ConcurrentHashMap.newKeySet();
+  private final Set<PeerCalls.ResponseCallback> pendingCalls = ConcurrentHashMap.newKeySet();
 
   @GuardedBy("this")
   private final SequencedMap<Long, Waiters> queue = new LinkedHashMap<>();
@@ -75,13 +75,13 @@ final class RemoteLeader implements LeaseLeader {
     this.nanoClock = nanoClock;
   }
 
-  boolean isAt(List<String> leaderUrls, long leaderTerm) {
+  boolean matches(List<String> leaderUrls, long leaderTerm) {
     return term == leaderTerm && urls.equals(leaderUrls);
   }
 
   /// Fails the pending calls, so that they are retried on the new leader even if the old one hangs.
   void abandonCalls() {
-    for (PeerCalls.Answer call : List.copyOf(pendingCalls)) {
+    for (PeerCalls.ResponseCallback call : List.copyOf(pendingCalls)) {
       complete(call, 0, new byte[0]);
     }
   }
@@ -124,7 +124,7 @@ final class RemoteLeader implements LeaseLeader {
     post(
         usedRoute.path,
         usedRoute == Route.BATCH
-            ? LeaseMessages.batch(ids)
+            ? LeaseMessages.encodeBatch(ids)
             : LeaseMessages.keepAliveRequest(ids.getFirst()),
         // A leader of release 0.4.0 may hold a batch for one election timeout.
         2 * limits.electionTimeoutNanos(),
@@ -179,12 +179,13 @@ final class RemoteLeader implements LeaseLeader {
         (status, body) -> done.accept(LeaseMessages.timeToLiveOutcome(status, body)));
   }
 
-  private void post(String path, byte[] request, long timeoutNanos, PeerCalls.Answer call) {
+  private void post(
+      String path, byte[] request, long timeoutNanos, PeerCalls.ResponseCallback call) {
     pendingCalls.add(call);
     calls.post(urls, path, request, timeoutNanos, (status, body) -> complete(call, status, body));
   }
 
-  private void complete(PeerCalls.Answer call, int status, byte[] body) {
+  private void complete(PeerCalls.ResponseCallback call, int status, byte[] body) {
     if (pendingCalls.remove(call)) {
       call.done(status, body);
     }

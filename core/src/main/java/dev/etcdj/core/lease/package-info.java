@@ -4,7 +4,7 @@
 /// To follow a keepalive, read [LeaseRenewals] (finds the leader and retries), `RemoteLeader`
 /// (forwards), [LeaseRoutes], [LocalLeader], [LeadershipCheck] and [Lessor] (the deadlines).
 ///
-/// Then read [LeaseExpirer] (proposes an ordinary revoke), [LeaseHandOver] (sends the remaining
+/// Then read [LeaseExpirer] (proposes an ordinary revoke), [LeaseTimeTransfer] (sends the remaining
 /// times to the next leader), `CheckpointSchedule` and [LeaseCheckpointer] (write the remaining
 /// times to the log, in case the leader crashes).
 ///

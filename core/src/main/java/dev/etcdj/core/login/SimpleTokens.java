@@ -88,7 +88,7 @@ public final class SimpleTokens implements TokenProvider, AuthListener {
   }
 
   @Override
-  public long madeAt(String token) {
+  public long creationIndex(String token) {
     int dot = token.indexOf('.');
     try {
       return dot < 0 ? 0 : Math.max(0, Long.parseLong(token, dot + 1, token.length(), 10));

@@ -22,5 +22,5 @@ public interface TokenProvider {
   @Nullable AuthInfo find(String token, long authRevision);
 
   /// Returns the index of the entry that created `token`, or 0 if no entry created it.
-  long madeAt(String token);
+  long creationIndex(String token);
 }

@@ -5,7 +5,7 @@ import java.util.List;
 /// Receives changes of the cluster's members and their peer URLs. Runs on the apply loop.
 public interface PeerDirectory {
   /// A member was added, or its peer URLs changed.
-  void memberAt(long id, List<String> peerUrls);
+  void memberAddedOrUpdated(long id, List<String> peerUrls);
 
   /// A member was permanently removed. It may be this member.
   void memberRemoved(long id);

@@ -8,9 +8,9 @@ import dev.etcdj.core.consensus.read.CommittedWait;
 import dev.etcdj.core.lease.LeadershipCheck;
 import dev.etcdj.core.lease.LeaseCheckpointer;
 import dev.etcdj.core.lease.LeaseExpirer;
-import dev.etcdj.core.lease.LeaseHandOver;
 import dev.etcdj.core.lease.LeaseRenewals;
 import dev.etcdj.core.lease.LeaseRoutes;
+import dev.etcdj.core.lease.LeaseTimeTransfer;
 import dev.etcdj.core.lease.LocalLeader;
 import java.util.function.BiConsumer;
 import java.util.function.LongSupplier;
@@ -19,7 +19,7 @@ import java.util.function.LongSupplier;
 /// remaining times to the next leader.
 final class LeaseTasks {
   final LeaseRenewals renewals;
-  final LeaseHandOver handOver;
+  final LeaseTimeTransfer timeTransfer;
   final LeaseExpirer expirer;
   private final LocalLeader leader;
   private final LeaseCheckpointer checkpointer;
@@ -47,15 +47,15 @@ final class LeaseTasks {
             machine.membership(),
             calls,
             machine.timers());
-    this.handOver =
-        new LeaseHandOver(
+    this.timeTransfer =
+        new LeaseTimeTransfer(
             machine.lessor(), machine.membership(), calls, machine.timers(), electionNanos);
     this.expirer =
         new LeaseExpirer(
             machine.lessor(),
             leadership,
             machine.proposer(),
-            () -> machine.state().auth().current().member(),
+            () -> machine.state().auth().current().memberPrincipal(),
             config.timing().requestTimeoutNanos());
     boolean checkpoints = config.timing().leaseCheckpointNanos() != Long.MAX_VALUE;
     this.checkpointer =
@@ -74,7 +74,7 @@ final class LeaseTasks {
 
   /// Runs on the Raft loop.
   void viewChanged(RaftView before, RaftView now) {
-    handOver.leadershipChanged(now);
+    timeTransfer.leadershipChanged(now);
     if (now.leader() != before.leader()) {
       renewals.leaderChanged();
     }
@@ -82,6 +82,6 @@ final class LeaseTasks {
 
   void addPeerRoutes(BiConsumer<String, PeerCalls.Handler> routes) {
     new LeaseRoutes(leader).addTo(routes);
-    routes.accept(LeaseHandOver.PATH, handOver::serve);
+    routes.accept(LeaseTimeTransfer.PATH, timeTransfer::serve);
   }
 }

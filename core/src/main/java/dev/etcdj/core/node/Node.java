@@ -110,8 +110,8 @@ public final class Node implements AutoCloseable {
                 this::openKv,
                 state -> storage.installer().apply(state, watches),
                 new WalDisk(wal.preparer(), wakeups.segments())),
-            new StateMachine.Others(raft, peerUpdates, dependencies.peers()::activeSince),
-            new StateMachine.Drive(clock, wakeups.apply(), wakeups.timers()),
+            new StateMachine.Peers(raft, peerUpdates, dependencies.peers()::activeSince),
+            new StateMachine.Scheduling(clock, wakeups.apply(), wakeups.timers()),
             listener);
     watches.attach(machine.state().kv());
     this.leaseTasks = new LeaseTasks(config, raft, machine, dependencies.calls(), health, clock);
@@ -132,7 +132,7 @@ public final class Node implements AutoCloseable {
     return KvStore.open(
         storage.backend(),
         leases,
-        listener.events(watches),
+        listener.wrapEventSink(watches),
         new KvStore.Options(
             config.retention().compactionBatchLimit(),
             config.retention().compactionSleepNanos(),
@@ -195,8 +195,8 @@ public final class Node implements AutoCloseable {
 
   private LogCompactor logCompactor(RawNode node, WalLog log) {
     NodeLimits.Log logLimits = limits.raft().log();
-    StoreCheckpoint checkpointer =
-        new StoreCheckpoint(
+    StoreCheckpointer checkpointer =
+        new StoreCheckpointer(
             this::applyLoop,
             storage.backend(),
             storage.onCheckpoint(),
@@ -237,7 +237,8 @@ public final class Node implements AutoCloseable {
             List.of(wakeups.raft(), wakeups.apply()));
     return List.of(
         new DrivenAgent(
-            new FunctionAgent("backend", listener.commits(backend::doWork), backend::nanosUntilDue),
+            new FunctionAgent(
+                "backend", listener.wrapBackendWork(backend::doWork), backend::nanosUntilDue),
             wakeups.backend()),
         new DrivenAgent(compaction, wakeups.compaction()),
         new DrivenAgent(

@@ -8,7 +8,7 @@ import java.util.function.BooleanSupplier;
 /// the calls between the node's parts.
 public interface NodeListener extends StateMachine.Listener {
   /// Wraps the sink that passes events from the store to the watchers.
-  default KvStore.EventSink events(KvStore.EventSink next) {
+  default KvStore.EventSink wrapEventSink(KvStore.EventSink next) {
     return next;
   }
 
@@ -17,7 +17,7 @@ public interface NodeListener extends StateMachine.Listener {
   }
 
   /// Wraps the `doWork` step of the agent that commits the backend.
-  default BooleanSupplier commits(BooleanSupplier work) {
+  default BooleanSupplier wrapBackendWork(BooleanSupplier work) {
     return work;
   }
 

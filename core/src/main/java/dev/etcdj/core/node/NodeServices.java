@@ -15,7 +15,7 @@ import dev.etcdj.core.pipeline.Pipeline;
 import dev.etcdj.core.pipeline.Preconditions;
 import dev.etcdj.core.pipeline.ProgressAfterReads;
 import dev.etcdj.core.pipeline.RequestObserver;
-import dev.etcdj.core.pipeline.WatchTimes;
+import dev.etcdj.core.pipeline.WatchSendTimer;
 import dev.etcdj.core.service.auth.AuthOperations;
 import dev.etcdj.core.service.auth.PasswordOperations;
 import dev.etcdj.core.service.kv.KvOperations;
@@ -53,7 +53,7 @@ public final class NodeServices {
       Credentials credentials,
       Authenticator authenticator,
       RequestObserver observer,
-      WatchTimes watchTimes) {}
+      WatchSendTimer watchTimes) {}
 
   public NodeServices(Parts node, Options options) {
     StateMachine machine = node.machine();

@@ -34,14 +34,14 @@ final class PeerUpdates implements PeerDirectory {
   synchronized void open() {
     isOpen = true;
     Membership current = membership.get();
-    current.members().forEach(member -> memberAt(member.id(), member.peerUrls()));
+    current.members().forEach(member -> memberAddedOrUpdated(member.id(), member.peerUrls()));
     if (current.isRemoved(current.self())) {
       listener.removed();
     }
   }
 
   @Override
-  public synchronized void memberAt(long id, List<String> peerUrls) {
+  public synchronized void memberAddedOrUpdated(long id, List<String> peerUrls) {
     if (isOpen) {
       peers.addPeer(id, peerUrls);
       health.onMemberChanged(id);

@@ -1,6 +1,6 @@
 package dev.etcdj.core.node;
 
-import dev.etcdj.core.consensus.raftnode.LeaderNews;
+import dev.etcdj.core.consensus.raftnode.LeadershipLogger;
 import dev.etcdj.core.consensus.raftnode.RaftEvents;
 import dev.etcdj.core.consensus.raftnode.RaftView;
 import dev.etcdj.core.consensus.raftnode.TransferReason;
@@ -34,14 +34,15 @@ final class RaftEventDispatcher implements RaftEvents {
 
   @Override
   public void changed(RaftView before, RaftView now) {
-    LeaderNews.of(before, now).ifPresent(line -> trace.event(now.self(), now.term(), line));
+    LeadershipLogger.describeChange(before, now)
+        .ifPresent(line -> trace.event(now.self(), now.term(), line));
     machine.get().changed(before, now);
     leases.get().viewChanged(before, now);
   }
 
   @Override
   public CompletableFuture<Void> steppedDownFor(long successor) {
-    return leases.get().handOver.send(successor);
+    return leases.get().timeTransfer.send(successor);
   }
 
   @Override
@@ -55,14 +56,14 @@ final class RaftEventDispatcher implements RaftEvents {
   }
 
   @Override
-  public void askedToLead(long term) {
-    machine.get().lessor().expectTimesOf(term);
+  public void timeoutNowReceived(long term) {
+    machine.get().lessor().expectRemainingTimes(term);
   }
 
   @Override
-  public void handedOver(RaftView now, TransferReason reason) {
+  public void leadershipTransferred(RaftView now, TransferReason reason) {
     transfers.merge(reason.kind(), 1L, Long::sum);
-    LeaderNews.handedOver(now, reason);
+    LeadershipLogger.leadershipTransferred(now, reason);
   }
 
   @Override

@@ -84,24 +84,24 @@ public final class StateMachine implements RaftEvents {
   ///
   /// @param directory is notified of membership changes
   /// @param connections reports which members are connected, and since when
-  public record Others(RaftHandle raft, PeerDirectory directory, Connections connections) {}
+  public record Peers(RaftHandle raft, PeerDirectory directory, Connections connections) {}
 
   /// The clock, and the callbacks that wake the state machine's agents.
   ///
   /// @param nanoClock a monotonic clock
   /// @param wakeApply wakes the apply loop when it has work
   /// @param wakeTimers wakes the timers when they have work
-  public record Drive(LongSupplier nanoClock, Runnable wakeApply, Runnable wakeTimers) {}
+  public record Scheduling(LongSupplier nanoClock, Runnable wakeApply, Runnable wakeTimers) {}
 
   /// Receives the events of a state machine.
   public interface Listener {
     /// Wraps the listener that receives lease changes.
-    default LeaseListener leases(LeaseListener next) {
+    default LeaseListener wrapLeaseListener(LeaseListener next) {
       return next;
     }
 
     /// Returns the listener that measures how long each entry takes to apply.
-    default ApplyListener applied() {
+    default ApplyListener applyListener() {
       return ApplyListener.NONE;
     }
 
@@ -115,8 +115,8 @@ public final class StateMachine implements RaftEvents {
       NodeLimits limits,
       Identity identity,
       Storage storage,
-      Others peers,
-      Drive scheduling,
+      Peers peers,
+      Scheduling scheduling,
       Listener listener) {
     this.listener = listener;
     LongSupplier clock = scheduling.nanoClock();
@@ -132,7 +132,7 @@ public final class StateMachine implements RaftEvents {
             clock,
             electionNanos,
             config.timing().leaseCheckpointNanos());
-    leases.listen(listener.leases(lessor));
+    leases.listen(listener.wrapLeaseListener(lessor));
     ClusterMembership membership =
         new ClusterMembership(
             identity.member(),
@@ -173,7 +173,7 @@ public final class StateMachine implements RaftEvents {
             waiters,
             space,
             this::termBegan,
-            listener.applied());
+            listener.applyListener());
     this.applyLoop =
         new ApplyLoop(
             applier,

@@ -28,7 +28,7 @@ public record Wakeups(
   }
 
   /// Wakes all agents.
-  public void all() {
+  public void wakeAll() {
     for (Wakeup each :
         List.of(backend, compaction, watch, wal, walRead, segments, apply, timers, raft)) {
       each.run();

@@ -14,7 +14,7 @@ record WalDisk(SegmentPreparer segments, Runnable wake) implements StoreSpace.Lo
   }
 
   @Override
-  public void lookAgain() {
+  public void recheck() {
     if (segments.isOutOfRoom()) {
       wake.run();
     }

@@ -37,7 +37,7 @@ public final class Access {
     }
     AuthInfo principal = authenticator.authenticate(call, callback);
     if (principal != null && call instanceof CallLifecycle<?> lifecycle) {
-      lifecycle.authenticated(principal.user());
+      lifecycle.setAuthenticatedUser(principal.user());
     }
     return principal;
   }
@@ -56,7 +56,7 @@ public final class Access {
     return principal;
   }
 
-  AuthState current() {
+  AuthState authState() {
     return state.auth().current();
   }
 
@@ -64,20 +64,20 @@ public final class Access {
   /// [AuthState].
   @SuppressWarnings("ReferenceEquality")
   boolean hasChangedSince(@Nullable AuthState earlier) {
-    return current() != earlier;
+    return authState() != earlier;
   }
 
   /// Authenticates and authorizes the caller. If this returns false, either the call has been ended
   /// with the error, or `callback` will be called and must repeat the check.
-  public <Q extends MessageLite> boolean permits(
+  public <Q extends MessageLite> boolean passesAuthorization(
       Operation<Q> operation, Q request, Call call, ReadCallback callback) {
-    return admitted(operation, request, call, callback) != null;
+    return authorizeOrFail(operation, request, call, callback) != null;
   }
 
-  /// Works like [#permits], but returns the caller's identity, or null instead of
+  /// Works like [#passesAuthorization], but returns the caller's identity, or null instead of
   /// false. It ends the call rather than throwing, because it also runs in callbacks, where no code
   /// would send the error to the client.
-  public <Q extends MessageLite> @Nullable AuthInfo admitted(
+  public <Q extends MessageLite> @Nullable AuthInfo authorizeOrFail(
       Operation<Q> operation, Q request, Call call, ReadCallback callback) {
     try {
       AuthInfo principal = authenticate(operation, call, callback);
@@ -93,24 +93,24 @@ public final class Access {
 
   /// @throws EtcdException if `principal` lacks the permission
   <Q extends MessageLite> void authorize(AuthInfo principal, Operation<Q> operation, Q request) {
-    EtcdException refusal = refusal(principal, operation, request);
+    EtcdException refusal = permissionError(principal, operation, request);
     if (refusal != null) {
       throw refusal;
     }
   }
 
-  /// Returns an error if `principal` lacks [Operation#permissionToBegin], and otherwise null.
-  public <Q extends MessageLite> @Nullable EtcdException refusal(
+  /// Returns an error if `principal` lacks [Operation#upfrontPermission], and otherwise null.
+  public <Q extends MessageLite> @Nullable EtcdException permissionError(
       AuthInfo principal, Operation<Q> operation, Q request) {
     AuthState auth = state.auth().current();
     return auth.enabled()
-        ? auth.refusal(principal, operation.permissionToBegin(request), state.leases())
+        ? auth.refusal(principal, operation.upfrontPermission(request), state.leases())
         : null;
   }
 
   /// Throws if users or roles have changed since `principal` was authenticated. The caller may have
   /// lost the permission for the data that was read in the meantime (KV-50).
-  public static void requireCurrent(AuthInfo principal, ReplicatedState state) {
+  public static void requireCurrentAuthRevision(AuthInfo principal, ReplicatedState state) {
     if (principal.revision() != 0 && principal.revision() != state.auth().current().revision()) {
       throw RpcError.AUTH_OLD_REVISION.exception();
     }

@@ -21,8 +21,8 @@ public interface Call extends CallOrigin {
   void failed(EtcdException error);
 
   /// Works like [#failed], for a stream that its client will resume on another member. The stream
-  /// may first send its progress; see [StreamHandler#beforeMove].
-  default void move(EtcdException error) {
+  /// may first send its progress; see [StreamHandler#beforeFailover].
+  default void endForFailover(EtcdException error) {
     failed(error);
   }
 }

@@ -15,7 +15,7 @@ public final class CallErrors {
 
   /// Ends `call` with the error for an exception that its operation threw. Other calls are not
   /// affected.
-  public static void thrown(Call call, String operation, RuntimeException cause) {
+  public static void failCall(Call call, String operation, RuntimeException cause) {
     call.fail(of(operation, cause));
   }
 
@@ -47,7 +47,7 @@ public final class CallErrors {
   }
 
   /// Whether clients take `error` to mean that the request changed nothing and may be sent again.
-  static boolean meansNothingHappened(EtcdException error) {
+  static boolean isSafeToRetry(EtcdException error) {
     String text = error.text();
     return text.equals(RpcError.REQUEST_TOO_MANY_REQUESTS.text())
         || text.equals(RpcError.NO_LEADER.text())

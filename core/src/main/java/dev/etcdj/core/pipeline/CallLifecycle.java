@@ -85,7 +85,7 @@ public abstract sealed class CallLifecycle<P extends Permit> implements Call
     return operation().isInspection();
   }
 
-  final void authenticated(String name) {
+  final void setAuthenticatedUser(String name) {
     user = name;
   }
 
@@ -144,8 +144,8 @@ public abstract sealed class CallLifecycle<P extends Permit> implements Call
   }
 
   /// Ends the call because its operation threw.
-  final void thrown(RuntimeException cause) {
-    CallErrors.thrown(this, operation().name(), cause);
+  final void onException(RuntimeException cause) {
+    CallErrors.failCall(this, operation().name(), cause);
   }
 
   @Override

@@ -31,7 +31,7 @@ public final class OpenStreams {
 
   /// Ends the streams that require a leader, because there has been none for too long.
   void leaderLost() {
-    end(Kind::requiresLeader, stream -> stream.move(CallErrors.noLeader()));
+    end(Kind::requiresLeader, stream -> stream.endForFailover(CallErrors.noLeader()));
   }
 
   /// Prepares for shutdown: ends all endless streams, including those that open later. Streams that

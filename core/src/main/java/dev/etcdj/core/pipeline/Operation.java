@@ -25,12 +25,12 @@ public abstract sealed class Operation<Q extends MessageLite>
   }
 
   /// The default instance of the request type.
-  public final Q example() {
+  public final Q requestPrototype() {
     return requestPrototype;
   }
 
   /// Whether a learner serves this RPC.
-  public final LearnerPolicy learners() {
+  public final LearnerPolicy learnerPolicy() {
     return learnerPolicy;
   }
 
@@ -40,7 +40,7 @@ public abstract sealed class Operation<Q extends MessageLite>
   /// The part of [#permission] that is checked before the request is served or proposed. For a
   /// change of keys or users, the apply loop checks the permission, because alarms take precedence
   /// over permission errors (KV-23).
-  public Permission permissionToBegin(Q request) {
+  public Permission upfrontPermission(Q request) {
     return permission(request);
   }
 

@@ -19,12 +19,12 @@ public final class Operations {
 
   /// Returns the operation for a method name such as `etcdserverpb.KV/Put`, or null if there is
   /// none.
-  public @Nullable Operation<?> named(String name) {
+  public @Nullable Operation<?> find(String name) {
     return byName.get(name);
   }
 
   /// All operations, in the order in which they were given.
-  public List<Operation<?>> served() {
+  public List<Operation<?>> all() {
     return List.copyOf(byName.values());
   }
 }

@@ -104,7 +104,7 @@ public final class Pipeline {
     call.enter(Stage.READ_INDEX);
     if (call.route() == Route.READ_LINEARIZABLE) {
       preconditions.checkLinearizable(call.operation());
-      reads.progress().follow(call);
+      reads.progress().notifyAfter(call);
     }
     reads.readIndex().await(call);
   }
@@ -114,7 +114,7 @@ public final class Pipeline {
   private <Q extends MessageLite> void authenticate(UnaryLifecycle<Q> call) {
     call.enter(Stage.AUTHENTICATE);
     refuseWriteIfStopped(call);
-    AuthState auth = access.current();
+    AuthState auth = access.authState();
     AuthInfo principal = access.authenticate(call.operation(), call, call);
     if (principal != null) {
       authorize(call, principal, auth);
@@ -160,7 +160,7 @@ public final class Pipeline {
       case READ_INDEX -> authenticate(call);
       case AUTHENTICATE -> {
         refuseWriteIfStopped(call);
-        AuthState auth = access.current();
+        AuthState auth = access.authState();
         authorize(call, access.authenticateNow(call.operation(), call), auth);
       }
       case ADMIT_WRITE -> {

@@ -23,7 +23,7 @@ public final class Preconditions {
 
   /// @throws EtcdException if the call is refused
   void check(Operation<?> operation, Call call) {
-    if (operation.learners() == LearnerPolicy.REFUSED && membership.isPlainLearner()) {
+    if (operation.learnerPolicy() == LearnerPolicy.REFUSED && membership.isPlainLearner()) {
       throw RpcError.NOT_SUPPORTED_FOR_LEARNER.exception();
     }
     byte[] version = call.clientApiVersion();
@@ -37,7 +37,8 @@ public final class Preconditions {
 
   /// @throws EtcdException if this member is a learner that serves only serializable reads
   void checkLinearizable(Operation<?> operation) {
-    if (operation.learners() == LearnerPolicy.SERIALIZABLE_ONLY && membership.isPlainLearner()) {
+    if (operation.learnerPolicy() == LearnerPolicy.SERIALIZABLE_ONLY
+        && membership.isPlainLearner()) {
       throw RpcError.NOT_SUPPORTED_FOR_LEARNER.exception();
     }
   }

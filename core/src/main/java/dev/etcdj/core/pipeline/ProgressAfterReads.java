@@ -53,7 +53,7 @@ public final class ProgressAfterReads {
 
   /// Notifies the streams on the connection of a linearizable read when that call has ended. The
   /// store's revision is then at least the one that the read returned, on whichever thread it ran.
-  void follow(Call read) {
+  void notifyAfter(Call read) {
     if (enabled) {
       read.onClose(() -> afterRead(read.connection()));
     }

@@ -43,7 +43,7 @@ public abstract class ProposedOperation<Q extends MessageLite, R extends ApplyRe
   }
 
   /// Responds to the call, now or later. Runs on the call's event loop after the entry was applied.
-  protected abstract void answer(UnaryCall<Q> call, R result);
+  protected abstract void respond(UnaryCall<Q> call, R result);
 
   @Override
   protected void propose(Proposer proposer, UnaryCall<Q> call, AuthInfo principal) {
@@ -54,14 +54,14 @@ public abstract class ProposedOperation<Q extends MessageLite, R extends ApplyRe
   /// Must be called on the call's event loop.
   protected final void propose(
       Proposer proposer, UnaryCall<Q> call, AuthInfo principal, byte[] body) {
-    call.waitsFor(proposer.propose(command(call.request()), field, body, principal, call));
+    call.trackProposal(proposer.propose(command(call.request()), field, body, principal, call));
   }
 
   @Override
-  protected final void applied(UnaryCall<Q> call, ApplyResult result) {
+  protected final void onApplied(UnaryCall<Q> call, ApplyResult result) {
     if (!resultType.isInstance(result)) {
       throw new IllegalStateException(name() + " came to " + result);
     }
-    answer(call, resultType.cast(result));
+    respond(call, resultType.cast(result));
   }
 }

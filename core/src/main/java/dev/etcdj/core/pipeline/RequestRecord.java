@@ -64,7 +64,7 @@ public final class RequestRecord {
   }
 
   /// Records that a read has finished waiting for a worker thread or for memory.
-  public void admitted() {
+  public void capacityGranted() {
     if (route != Route.PROPOSE) {
       admittedNanos = observer.nanos();
     }
@@ -87,7 +87,7 @@ public final class RequestRecord {
 
   /// Records the proposal's result, unless [#entryApplied] has recorded one. A write over the quota
   /// gets an error although it was executed (KV-122), and the record must show the execution.
-  void decided(ApplyResult outcome) {
+  void resultReceived(ApplyResult outcome) {
     if (result == null) {
       result = outcome;
     }
@@ -161,8 +161,8 @@ public final class RequestRecord {
   }
 
   /// Whether the error guarantees that the request changed nothing and may be sent again.
-  public boolean wasRefusedForNow() {
-    return error != null && CallErrors.meansNothingHappened(error);
+  public boolean hasRetryableError() {
+    return error != null && CallErrors.isSafeToRetry(error);
   }
 
   public int requestBytes() {
@@ -189,7 +189,7 @@ public final class RequestRecord {
 
   /// Returns the nanoseconds spent in each stage that the request reached, in order. They add up to
   /// [#durationNanos]. docs/operating/load.md explains the names.
-  public Map<String, Long> stages() {
+  public Map<String, Long> stageDurations() {
     Map<String, Long> ends = new LinkedHashMap<>();
     if (route != Route.PROPOSE) {
       if (route == Route.READ_LINEARIZABLE) {

@@ -37,14 +37,14 @@ public sealed interface StoreRead {
     @Override
     public WireMessage copy(AuthInfo principal, long maxBytes) {
       RangeResult result = state.kv().range(query, maxBytes);
-      Access.requireCurrent(principal, state);
+      Access.requireCurrentAuthRevision(principal, state);
       return new Replies.Range(headers.encode(result.revision()), result);
     }
 
     @Override
     public void inPlace(AuthInfo principal, long maxBytes, Consumer<WireMessage> send) {
       try (RangeView range = state.kv().openRange(query, maxBytes)) {
-        Access.requireCurrent(principal, state);
+        Access.requireCurrentAuthRevision(principal, state);
         send.accept(new Replies.RangeInPlace(headers.encode(range.revision()), range));
       }
     }
@@ -52,7 +52,7 @@ public sealed interface StoreRead {
     @Override
     public PagedReplies.Reply inPages(AuthInfo principal, long maxBytes) {
       PagedRange range = state.kv().pageRange(query, maxBytes);
-      Access.requireCurrent(principal, state);
+      Access.requireCurrentAuthRevision(principal, state);
       return PagedReplies.range(headers.encode(range.revision()), range);
     }
   }
@@ -62,14 +62,14 @@ public sealed interface StoreRead {
     @Override
     public WireMessage copy(AuthInfo principal, long maxBytes) {
       OpResult.Nested result = state.kv().readOnlyTxn(txn, maxBytes);
-      Access.requireCurrent(principal, state);
+      Access.requireCurrentAuthRevision(principal, state);
       return new Replies.Txn(headers.encode(result.revision()), result);
     }
 
     @Override
     public void inPlace(AuthInfo principal, long maxBytes, Consumer<WireMessage> send) {
       try (TxnView result = state.kv().openTxn(txn, maxBytes)) {
-        Access.requireCurrent(principal, state);
+        Access.requireCurrentAuthRevision(principal, state);
         send.accept(new Replies.Txn(headers.encode(result.revision()), result));
       }
     }
@@ -77,7 +77,7 @@ public sealed interface StoreRead {
     @Override
     public PagedReplies.Reply inPages(AuthInfo principal, long maxBytes) {
       PagedRange.Txn result = state.kv().pageTxn(txn, maxBytes);
-      Access.requireCurrent(principal, state);
+      Access.requireCurrentAuthRevision(principal, state);
       return PagedReplies.txn(headers.encode(result.revision()), result);
     }
   }

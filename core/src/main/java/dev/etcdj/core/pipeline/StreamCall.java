@@ -14,7 +14,7 @@ public interface StreamCall extends Call {
 
   /// Sends the response headers, unless they were sent already. Some clients wait for the headers
   /// before they send a request.
-  void open();
+  void sendHeaders();
 
   /// Whether the transport's send queue can take a message. If not, [StreamHandler#onReady] is
   /// called when it can again.
@@ -43,6 +43,6 @@ public interface StreamCall extends Call {
 
     /// Whether more messages may share a write with the previous one. It is false if each message
     /// is large by itself.
-    boolean mayFollow();
+    boolean allowsBatching();
   }
 }

@@ -16,7 +16,7 @@ public interface StreamHandler<Q extends MessageLite> {
   default void onReady() {}
 
   /// Called before the member ends a stream that its client will resume on another member.
-  default void beforeMove() {}
+  default void beforeFailover() {}
 
   /// Called once when the call has completed or failed, or its client has left. No other method is
   /// called afterwards.

@@ -74,7 +74,7 @@ public final class StreamLifecycle<Q extends MessageLite> extends CallLifecycle<
     try {
       handler = pipeline.open(operation, this);
     } catch (RuntimeException e) {
-      thrown(e);
+      onException(e);
     }
     if (hasEnded()) {
       release();
@@ -89,7 +89,7 @@ public final class StreamLifecycle<Q extends MessageLite> extends CallLifecycle<
         handler.onRequest(request);
       }
     } catch (RuntimeException e) {
-      thrown(e);
+      onException(e);
     }
   }
 
@@ -98,7 +98,7 @@ public final class StreamLifecycle<Q extends MessageLite> extends CallLifecycle<
     try {
       handler.onHalfClose();
     } catch (RuntimeException e) {
-      thrown(e);
+      onException(e);
     }
   }
 
@@ -115,7 +115,7 @@ public final class StreamLifecycle<Q extends MessageLite> extends CallLifecycle<
     try {
       handler.onReady();
     } catch (RuntimeException e) {
-      thrown(e);
+      onException(e);
     }
   }
 
@@ -130,11 +130,11 @@ public final class StreamLifecycle<Q extends MessageLite> extends CallLifecycle<
   }
 
   @Override
-  public void move(EtcdException error) {
+  public void endForFailover(EtcdException error) {
     loop()
         .execute(
             () -> {
-              handler.beforeMove();
+              handler.beforeFailover();
               fail(error);
             });
   }
@@ -158,10 +158,10 @@ public final class StreamLifecycle<Q extends MessageLite> extends CallLifecycle<
   }
 
   @Override
-  public void open() {
+  public void sendHeaders() {
     if (state == State.NEW && !hasEnded()) {
       state = State.OPEN;
-      records.opened();
+      records.headersSent();
       transport.sendHeaders();
     }
   }
@@ -184,7 +184,7 @@ public final class StreamLifecycle<Q extends MessageLite> extends CallLifecycle<
   @Override
   public void send(WireMessage message) {
     if (!hasEnded()) {
-      open();
+      sendHeaders();
       permit().flowControl().beforeWrite(message.serializedSize());
       records.sent(message);
       transport.send(message);
@@ -199,7 +199,7 @@ public final class StreamLifecycle<Q extends MessageLite> extends CallLifecycle<
     if (first == null) {
       return false;
     }
-    open();
+    sendHeaders();
     messages.mayBatch = permit().flowControl().mayBatch();
     boolean more = transport.sendBatch(first, messages);
     afterWrite();
@@ -263,8 +263,8 @@ public final class StreamLifecycle<Q extends MessageLite> extends CallLifecycle<
     }
 
     @Override
-    public boolean mayFollow() {
-      return mayBatch && source != null && source.mayFollow();
+    public boolean allowsBatching() {
+      return mayBatch && source != null && source.allowsBatching();
     }
 
     /// Keeps a message that did not fit; the next write begins with it.

@@ -19,7 +19,7 @@ public abstract non-sealed class StreamOperation<Q extends MessageLite> extends 
   }
 
   /// Whether the stream can make progress only while this member applies entries.
-  public boolean needsEntries() {
+  public boolean dependsOnApply() {
     return true;
   }
 

@@ -79,7 +79,7 @@ final class StreamRecords {
   }
 
   /// Records the end of the wait for the read index, which is over once the headers are sent.
-  void opened() {
+  void headersSent() {
     RequestRecord first = pending.peek();
     if (first != null) {
       first.readIndexReached();

@@ -27,7 +27,7 @@ public interface UnaryCall<Q extends MessageLite> extends Call, ProposalCallback
 
   /// Records the proposal whose result the call waits for, so that it can be canceled if the client
   /// leaves. Does not block.
-  void waitsFor(Proposal proposal);
+  void trackProposal(Proposal proposal);
 
   /// Records that a write of this call was applied. An operation calls this if it receives the
   /// result of its proposal through its own callback. After this, the call never ends with an error
@@ -42,7 +42,7 @@ public interface UnaryCall<Q extends MessageLite> extends Call, ProposalCallback
   /// from the write becomes the call's error.
   ///
   /// @param paced whether this thread waits for the client after each chunk; see [#canPace]
-  void replyHere(WireMessage message, boolean paced);
+  void replyFromWorker(WireMessage message, boolean paced);
 
   /// Whether the transport can send a response at the client's pace, a few chunks at a time.
   /// Thread-safe.

@@ -77,7 +77,7 @@ public final class UnaryLifecycle<Q extends MessageLite> extends CallLifecycle<U
       record.received(received, requestSize(), route);
       pipeline.validate(this);
     } catch (RuntimeException e) {
-      thrown(e);
+      onException(e);
     }
     if (hasEnded()) {
       // Under overload, refused requests would fill the heap while their errors wait to be sent.
@@ -102,7 +102,7 @@ public final class UnaryLifecycle<Q extends MessageLite> extends CallLifecycle<U
   public AuthInfo principal() {
     Access access = pipeline.access();
     if (access.hasChangedSince(authorizedBy)) {
-      AuthState auth = access.current();
+      AuthState auth = access.authState();
       AuthInfo current = access.authenticateNow(operation, this);
       access.authorize(current, operation, request());
       setPrincipal(current, auth);
@@ -116,7 +116,7 @@ public final class UnaryLifecycle<Q extends MessageLite> extends CallLifecycle<U
   }
 
   @Override
-  public void waitsFor(Proposal pending) {
+  public void trackProposal(Proposal pending) {
     proposal = pending;
     record.proposed(pending.proposedNanos());
   }
@@ -139,7 +139,7 @@ public final class UnaryLifecycle<Q extends MessageLite> extends CallLifecycle<U
         pipeline.resume(this);
       }
     } catch (RuntimeException e) {
-      thrown(e);
+      onException(e);
     }
   }
 
@@ -147,7 +147,7 @@ public final class UnaryLifecycle<Q extends MessageLite> extends CallLifecycle<U
   /// otherwise on the thread that detected the failure. The call continues on its event loop.
   @Override
   public void done(ApplyResult result) {
-    record.decided(result);
+    record.resultReceived(result);
     loop().execute(() -> onResult(result));
   }
 
@@ -160,10 +160,10 @@ public final class UnaryLifecycle<Q extends MessageLite> extends CallLifecycle<U
         fail(refused.error());
       } else {
         markApplied();
-        operation.applied(this, result);
+        operation.onApplied(this, result);
       }
     } catch (RuntimeException e) {
-      thrown(e);
+      onException(e);
     }
   }
 
@@ -197,7 +197,7 @@ public final class UnaryLifecycle<Q extends MessageLite> extends CallLifecycle<U
   }
 
   @Override
-  public void replyHere(WireMessage message, boolean paced) {
+  public void replyFromWorker(WireMessage message, boolean paced) {
     if (message.serializedSize() == Integer.MAX_VALUE) {
       failed(CallErrors.responseTooLarge());
     } else {
@@ -230,7 +230,7 @@ public final class UnaryLifecycle<Q extends MessageLite> extends CallLifecycle<U
       case Failure(EtcdException error) -> {
         // Under overload, errors that wait for a flush would otherwise hold all permits.
         releasePermit();
-        boolean misleading = applied && CallErrors.meansNothingHappened(error);
+        boolean misleading = applied && CallErrors.isSafeToRetry(error);
         EtcdException sent =
             misleading ? CallErrors.outcomeUnknown() : pipeline.policy().onError(error);
         record.end(sent);

@@ -7,7 +7,7 @@ import dev.etcdj.core.statemachine.auth.AuthInfo;
 import dev.etcdj.core.statemachine.state.ApplyResult;
 
 /// The implementation of an RPC with one request and one response. The [Pipeline] calls [#route],
-/// [#quotaCost] and [#validate], and then either [#propose] and [#applied], or [#read].
+/// [#quotaCost] and [#validate], and then either [#propose] and [#onApplied], or [#read].
 ///
 /// All methods run on the call's event loop and must not block. If one throws an
 /// [dev.etcdj.proto.status.EtcdException], the client gets that error.
@@ -52,7 +52,7 @@ public abstract non-sealed class UnaryOperation<Q extends MessageLite> extends O
   }
 
   /// Responds with the result of the proposal. It is not called if the proposal was refused.
-  protected void applied(UnaryCall<Q> call, ApplyResult result) {
+  protected void onApplied(UnaryCall<Q> call, ApplyResult result) {
     throw new IllegalStateException(name() + " proposes nothing");
   }
 

@@ -18,7 +18,7 @@
 ///    [UnaryLifecycle#onRequest]. The [Pipeline] runs the stages.
 /// 2. [ProposedOperation] passes the request to the `Proposer`, which queues it for the Raft loop.
 /// 3. The apply loop applies the committed entry and calls [UnaryLifecycle#done].
-/// 4. Back on the event loop, [ProposedOperation#answer] builds the response, and the
+/// 4. Back on the event loop, [ProposedOperation#respond] builds the response, and the
 ///    [UnaryTransport] sends it.
 ///
 /// A linearizable range begins in the same way, and then takes this path:

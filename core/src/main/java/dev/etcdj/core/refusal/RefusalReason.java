@@ -53,7 +53,8 @@ public enum RefusalReason {
   /// @param limit the limit's name in the table of limits
   /// @param size the limit's value, with its unit
   /// @param remedy what the client can do
-  public static EtcdException exceeds(String subject, String limit, String size, String remedy) {
+  public static EtcdException sizeLimitExceeded(
+      String subject, String limit, String size, String remedy) {
     return new OverloadedException(
         SIZE_LIMIT,
         "etcdserver: %s exceeds the member's limit \"%s\" of %s; %s, or raise --memory-limit"
@@ -62,6 +63,6 @@ public enum RefusalReason {
 
   /// The error for a request with more than `max` fields.
   public static EtcdException tooManyFields(long max) {
-    return exceeds("the request", "request_fields", max + " fields", "split it");
+    return sizeLimitExceeded("the request", "request_fields", max + " fields", "split it");
   }
 }

@@ -106,7 +106,7 @@ class AgentRunnerTest {
           }
 
           @Override
-          public boolean isNextTurnLong() {
+          public boolean isNextIterationLong() {
             return left.get() > 0;
           }
 

@@ -55,7 +55,7 @@ class LeaseRenewalsTest {
   private byte[] lastBody = new byte[0];
 
   /// A request that the leader has not responded to.
-  private record Post(byte[] body, PeerCalls.Answer answer) {}
+  private record Post(byte[] body, PeerCalls.ResponseCallback answer) {}
 
   @BeforeEach
   void addRoutes() {
@@ -88,7 +88,8 @@ class LeaseRenewalsTest {
   }
 
   private static byte[] batchResponse(byte[] request, Function<Long, Long> code) {
-    return LeaseMessages.batch(LeaseMessages.numbers(request).stream().map(code).toList());
+    return LeaseMessages.encodeBatch(
+        LeaseMessages.decodeBatch(request).stream().map(code).toList());
   }
 
   private void leaderRenewsAll() {
@@ -125,8 +126,8 @@ class LeaseRenewalsTest {
   }
 
   private List<Long> serveBatch(String path, Long... ids) {
-    serve(path, LeaseMessages.batch(List.of(ids)));
-    return LeaseMessages.numbers(lastBody);
+    serve(path, LeaseMessages.encodeBatch(List.of(ids)));
+    return LeaseMessages.decodeBatch(lastBody);
   }
 
   private void lead() {
@@ -449,7 +450,7 @@ class LeaseRenewalsTest {
     long sentNanos = machine.nanos.get();
     renewals.keepAlive(1, received::add);
     passMillis(900);
-    open.getFirst().answer().done(200, LeaseMessages.batch(List.of(30L)));
+    open.getFirst().answer().done(200, LeaseMessages.encodeBatch(List.of(30L)));
     assertEquals(List.of(new LeaseOutcome.Found<>(new Renewal(30, sentNanos))), received);
   }
 
@@ -541,9 +542,9 @@ class LeaseRenewalsTest {
     grant(1, 60);
     machine.raft.committed(machine.applier.appliedIndex() + 1);
     assertEquals(List.of(60L), serveBatch(LeaseRoutes.BATCH, 1L));
-    serve(LeaseRoutes.BATCH, LeaseMessages.batch(List.of(1L, 9L)));
+    serve(LeaseRoutes.BATCH, LeaseMessages.encodeBatch(List.of(1L, 9L)));
     passMillis(1_000);
-    assertEquals(List.of(60L, -1L), LeaseMessages.numbers(lastBody));
+    assertEquals(List.of(60L, -1L), LeaseMessages.decodeBatch(lastBody));
   }
 
   private void startExpirer() {
@@ -551,7 +552,7 @@ class LeaseRenewalsTest {
             machine.lessor,
             leadership,
             machine.proposer,
-            () -> machine.state.auth().current().member(),
+            () -> machine.state.auth().current().memberPrincipal(),
             7 * Machine.SECOND)
         .start(machine.timers);
   }
@@ -578,7 +579,7 @@ class LeaseRenewalsTest {
     machine.raft.follow(2, 4);
     renewals.leaderChanged();
     passMillis(2);
-    open.getFirst().answer().done(200, LeaseMessages.batch(List.of(99L)));
+    open.getFirst().answer().done(200, LeaseMessages.encodeBatch(List.of(99L)));
     assertEquals(Collections.nCopies(10, "ttl 30"), outcomes);
   }
 

@@ -179,7 +179,7 @@ class LessorModelTest {
   private void checkpoint() {
     commitCheckpoints();
     if (!timedOut && !proposed.isEmpty()) {
-      leader.lessor.checkpointsEnded(proposed, true);
+      leader.lessor.checkpointsCompleted(proposed, true);
     }
     leader.lessor.checkpointShortLeases(checkpoints);
     proposed = leader.lessor.takeCheckpoints(LEASES);
@@ -190,7 +190,7 @@ class LessorModelTest {
     }
     timedOut = !proposed.isEmpty() && random.nextInt(8) == 0;
     if (timedOut) {
-      leader.lessor.checkpointsEnded(proposed, false);
+      leader.lessor.checkpointsCompleted(proposed, false);
     }
   }
 

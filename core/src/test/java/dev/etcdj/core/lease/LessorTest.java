@@ -197,7 +197,7 @@ class LessorTest {
         unit ->
             taken.forEach(
                 lease -> leases.checkpoint(lease.getID(), lease.getRemainingTTL(), unit)));
-    lessor.checkpointsEnded(taken, true);
+    lessor.checkpointsCompleted(taken, true);
     return taken.stream()
         .map(lease -> lease.getID() + ":" + lease.getRemainingTTL())
         .collect(Collectors.joining(" "));
@@ -355,7 +355,7 @@ class LessorTest {
     nanos.addAndGet(40 * SECOND);
     List<Lease> taken = lessor.takeCheckpoints(10);
     assertEquals("waits", renew(1));
-    lessor.checkpointsEnded(taken, false);
+    lessor.checkpointsCompleted(taken, false);
     assertEquals("waits", renew(1));
     assertEquals("1:0", takeCheckpoints(10));
     assertEquals("RENEWED 60", renew(1));

@@ -20,10 +20,10 @@ class SimpleTokensTest {
     String prefix = tokens.newPrefix();
     assertTrue(prefix.matches("[A-Za-z]{16}"), prefix);
     assertNotEquals(prefix, tokens.newPrefix());
-    assertEquals(12, tokens.madeAt(prefix + ".12"));
-    assertEquals(0, tokens.madeAt(prefix));
-    assertEquals(0, tokens.madeAt(prefix + ".-3"));
-    assertEquals(0, tokens.madeAt(prefix + ".1x"));
+    assertEquals(12, tokens.creationIndex(prefix + ".12"));
+    assertEquals(0, tokens.creationIndex(prefix));
+    assertEquals(0, tokens.creationIndex(prefix + ".-3"));
+    assertEquals(0, tokens.creationIndex(prefix + ".1x"));
   }
 
   @Test

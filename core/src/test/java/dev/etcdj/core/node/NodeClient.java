@@ -42,7 +42,7 @@ record NodeClient(NodeServices services, Queue<Runnable> tasks)
             result.completeExceptionally(error);
           }
         };
-    var operation = (UnaryOperation<Q>) services.operations().named(method);
+    var operation = (UnaryOperation<Q>) services.operations().find(method);
     var call = new UnaryLifecycle<>(services.pipeline(), operation, this, transport);
     if (call.admit()) {
       call.onRequest(request, request.toByteArray());

@@ -13,7 +13,7 @@ import dev.etcdj.core.membership.Member;
 import dev.etcdj.core.membership.MemberJson;
 import dev.etcdj.core.pipeline.AdmitAll;
 import dev.etcdj.core.pipeline.RequestObserver;
-import dev.etcdj.core.pipeline.WatchTimes;
+import dev.etcdj.core.pipeline.WatchSendTimer;
 import dev.etcdj.core.service.auth.TokenAuthenticator;
 import dev.etcdj.core.statemachine.wire.RaftpbConfChangeCodec;
 import dev.etcdj.mvcc.backend.BackendOptions;
@@ -121,7 +121,7 @@ final class NodeCluster implements AutoCloseable {
             new Credentials(new Passwords(4, Runnable::run, random::nextBytes), tokens),
             new TokenAuthenticator(machine.state(), machine.applier(), machine.reads(), tokens),
             RequestObserver.NONE,
-            WatchTimes.NONE);
+            WatchSendTimer.NONE);
     return new NodeClient(new NodeServices(node.serviceParts(), options), tasks);
   }
 

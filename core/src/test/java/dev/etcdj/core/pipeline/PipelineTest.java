@@ -180,7 +180,7 @@ class PipelineTest {
         };
     var progress = new ProgressAfterReads(false, () -> false, () -> 0);
     var watch =
-        new WatchOperations.Watch(member.watches, member.headers, progress, WatchTimes.NONE);
+        new WatchOperations.Watch(member.watches, member.headers, progress, WatchSendTimer.NONE);
     var call = new StreamLifecycle<>(pipeline, watch, client, transport);
     assertTrue(call.admit());
     call.onOpen();

@@ -58,7 +58,8 @@ class RequestRecordTest implements RequestObserver {
     now += 21;
     write.end(null);
     assertEquals(
-        "{admission=1, queue=2, fsync=3, quorum=4, apply=5, respond=6}", write.stages().toString());
+        "{admission=1, queue=2, fsync=3, quorum=4, apply=5, respond=6}",
+        write.stageDurations().toString());
   }
 
   @Test
@@ -69,7 +70,7 @@ class RequestRecordTest implements RequestObserver {
     proposed.proposed(now + 1);
     now += 9;
     List<String> stages = new ArrayList<>();
-    onEnd = record -> stages.add(record.stages().toString());
+    onEnd = record -> stages.add(record.stageDurations().toString());
     for (RequestRecord record : List.of(waiting, proposed, read)) {
       record.end(RpcError.TIMEOUT.exception());
       record.closed();

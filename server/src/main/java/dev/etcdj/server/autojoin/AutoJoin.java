@@ -158,7 +158,7 @@ public final class AutoJoin {
     nextReadNanos = parts.nanoClock().getAsLong() + SIZE_PERIOD_NANOS;
   }
 
-  private void serveJoin(byte[] body, PeerCalls.Answer answer) {
+  private void serveJoin(byte[] body, PeerCalls.ResponseCallback answer) {
     Request request = JoinMessages.decode(body, Request.class);
     if (request == null) {
       answer.done(400, "malformed request to join".getBytes(UTF_8));
@@ -167,7 +167,7 @@ public final class AutoJoin {
     }
   }
 
-  private void admit(Request request, PeerCalls.Answer answer) {
+  private void admit(Request request, PeerCalls.ResponseCallback answer) {
     if (monitor.isUnopposed()) {
       reconciler.admit(request, size, answer);
     } else {
@@ -176,7 +176,7 @@ public final class AutoJoin {
   }
 
   /// A member that is about to recover the quorum must not look like one that still waits.
-  private void serveStatus(PeerCalls.Answer answer) {
+  private void serveStatus(PeerCalls.ResponseCallback answer) {
     if (actions.isStopping()) {
       answer.done(JoinMessages.STOPPING, new byte[0]);
     } else {

@@ -94,7 +94,7 @@ public final class AutoJoinStart {
   }
 
   /// Serves [JoinMessages#STATUS_PATH]. Any thread.
-  public void serveStatus(byte[] request, PeerCalls.Answer answer) {
+  public void serveStatus(byte[] request, PeerCalls.ResponseCallback answer) {
     joiner.serveStatus(answer);
   }
 

@@ -140,7 +140,8 @@ final class JoinPeers {
     }
   }
 
-  void post(int index, String path, byte[] body, long timeoutNanos, PeerCalls.Answer answer) {
+  void post(
+      int index, String path, byte[] body, long timeoutNanos, PeerCalls.ResponseCallback answer) {
     // A status request only reads. A join request names the ID to add, which is added only once.
     calls
         .repeatable()

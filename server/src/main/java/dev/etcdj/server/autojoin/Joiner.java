@@ -98,7 +98,7 @@ final class Joiner {
   }
 
   /// Serves [JoinMessages#STATUS_PATH]. Any thread.
-  void serveStatus(PeerCalls.Answer answer) {
+  void serveStatus(PeerCalls.ResponseCallback answer) {
     var _ = timers.after(0, () -> answer.done(200, JoinMessages.encode(status())));
   }
 

@@ -54,7 +54,7 @@ final class MembershipReconciler {
   }
 
   /// Makes one step for an empty member: removes its former self, or adds it as a learner.
-  void admit(Request request, int size, PeerCalls.Answer answer) {
+  void admit(Request request, int size, PeerCalls.ResponseCallback answer) {
     int index = peers.indexOf(request.sender().name());
     if (index < 0
         || !request.sender().equals(peers.sender(index))
@@ -76,7 +76,7 @@ final class MembershipReconciler {
     }
   }
 
-  private void admitAt(int index, Request request, PeerCalls.Answer answer) {
+  private void admitAt(int index, Request request, PeerCalls.ResponseCallback answer) {
     List<Member> members = parts.membership().members();
     Member former = members.stream().filter(m -> peers.indexOf(m) == index).findAny().orElse(null);
     if (former == null) {
@@ -112,11 +112,11 @@ final class MembershipReconciler {
         .orElse(reason);
   }
 
-  private static void refuseSettings(PeerCalls.Answer answer, String reason) {
+  private static void refuseSettings(PeerCalls.ResponseCallback answer, String reason) {
     answer.done(JoinMessages.SETTINGS_DIFFER, reason.getBytes(UTF_8));
   }
 
-  static void refuse(PeerCalls.Answer answer, String reason) {
+  static void refuse(PeerCalls.ResponseCallback answer, String reason) {
     answer.done(REFUSED, reason.getBytes(UTF_8));
   }
 
@@ -206,7 +206,7 @@ final class MembershipReconciler {
   }
 
   private void propose(
-      String step, Kind kind, Member member, byte[] context, PeerCalls.Answer answer) {
+      String step, Kind kind, Member member, byte[] context, PeerCalls.ResponseCallback answer) {
     LOG.atInfo()
         .addKeyValue("member-id", MemberIds.hex(member.id()))
         .addKeyValue("peer-urls", member.peerUrls())
@@ -220,7 +220,7 @@ final class MembershipReconciler {
                 result -> parts.run(() -> finish(step, result, answer)));
   }
 
-  private void finish(String step, ApplyResult result, PeerCalls.Answer answer) {
+  private void finish(String step, ApplyResult result, PeerCalls.ResponseCallback answer) {
     changing = false;
     if (result instanceof ApplyResult.Refused(var error)) {
       LOG.atWarn().addKeyValue("error", error.text()).log("auto-join: " + step + " failed");

@@ -5,7 +5,7 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 import dev.etcdj.core.membership.PeerDirectory;
 import dev.etcdj.core.statemachine.state.AlarmStore;
 import dev.etcdj.core.statemachine.state.ClusterMembership;
-import dev.etcdj.core.statemachine.state.Executor;
+import dev.etcdj.core.statemachine.state.CommandExecutor;
 import dev.etcdj.core.statemachine.state.LeaseStore;
 import dev.etcdj.core.statemachine.state.ReplicatedState;
 import dev.etcdj.core.statemachine.wire.EntryDecoder;
@@ -188,7 +188,7 @@ public final class QuorumRecovery {
             membership,
             () -> KvStore.open(backend, leases, (_, _) -> {}, REPLAY));
     try {
-      Executor executor = new Executor(state);
+      CommandExecutor executor = new CommandExecutor(state);
       executor.resume(applied);
       for (Entry entry : log.entries()) {
         if (!backend.hasRoom()) {
@@ -204,7 +204,7 @@ public final class QuorumRecovery {
     }
   }
 
-  private static void apply(Entry entry, Executor executor, ClusterMembership membership) {
+  private static void apply(Entry entry, CommandExecutor executor, ClusterMembership membership) {
     if (entry.type() != EntryType.NORMAL) {
       var _ = executor.beginConfChange(new RaftpbConfChangeCodec().decode(entry));
       ConfState members = ClusterMembership.confState(membership.members());
@@ -217,7 +217,7 @@ public final class QuorumRecovery {
         var _ =
             executor.execute(
                 EntryDecoder.command(data),
-                EntryDecoder.header(data).who(),
+                EntryDecoder.header(data).principal(),
                 entry.index(),
                 entry.term());
       } catch (IOException e) {
@@ -261,7 +261,7 @@ public final class QuorumRecovery {
 
   private static final class NoPeers implements PeerDirectory {
     @Override
-    public void memberAt(long id, List<String> peerUrls) {}
+    public void memberAddedOrUpdated(long id, List<String> peerUrls) {}
 
     @Override
     public void memberRemoved(long id) {}

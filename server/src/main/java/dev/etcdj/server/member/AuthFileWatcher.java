@@ -123,7 +123,7 @@ final class AuthFileWatcher implements AutoCloseable {
     var _ =
         machine
             .proposer()
-            .propose(null, field, request.toByteArray(), state().member(), result::add);
+            .propose(null, field, request.toByteArray(), state().memberPrincipal(), result::add);
     if (result.take() instanceof ApplyResult.Refused(EtcdException error)) {
       throw error;
     }

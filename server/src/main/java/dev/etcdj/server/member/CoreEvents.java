@@ -29,12 +29,12 @@ record CoreEvents(
   }
 
   @Override
-  public KvStore.EventSink events(KvStore.EventSink next) {
+  public KvStore.EventSink wrapEventSink(KvStore.EventSink next) {
     return deletes.before(memberMetrics.counting(next));
   }
 
   @Override
-  public LeaseListener leases(LeaseListener next) {
+  public LeaseListener wrapLeaseListener(LeaseListener next) {
     return memberMetrics.counting(next);
   }
 
@@ -44,12 +44,12 @@ record CoreEvents(
   }
 
   @Override
-  public ApplyListener applied() {
+  public ApplyListener applyListener() {
     return deletes.around(tracing == null ? stages : tracing.stages(stages));
   }
 
   @Override
-  public BooleanSupplier commits(BooleanSupplier work) {
+  public BooleanSupplier wrapBackendWork(BooleanSupplier work) {
     return memberMetrics.timing(work, nanoClock);
   }
 

@@ -91,7 +91,7 @@ final class RequestObservers implements RequestObserver, AutoCloseable {
     return (!request.isWrite()
             || request.request() instanceof AlarmRequest
             || request.request() instanceof AuthStatusRequest)
-        && (!auth.enabled() || auth.holds(request.call().user(), AuthState.ROOT));
+        && (!auth.enabled() || auth.hasRole(request.call().user(), AuthState.ROOT));
   }
 
   @Override

@@ -287,7 +287,7 @@ public final class RunningMember implements AutoCloseable {
 
   /// Wakes all threads after the clock has jumped forward. Any thread.
   public void clockMoved() {
-    parts.wakeups.all();
+    parts.wakeups.wakeAll();
   }
 
   /// Whether any expired lease is not revoked yet. Any thread.

@@ -63,7 +63,7 @@ final class StageClock implements ApplyListener {
 
   @Override
   public void applied(AppliedEntry entry, long nanos) {
-    kind(entry.request()).apply[entry.success() ? 1 : 0].observe(nanos);
+    kind(entry.requestField()).apply[entry.success() ? 1 : 0].observe(nanos);
     if (nanos > slowApplyNanos) {
       metrics.slowApply.increment();
       SlowLines.apply(entry, nanos, slowApplyNanos);
@@ -71,15 +71,15 @@ final class StageClock implements ApplyListener {
   }
 
   @Override
-  public void answered(
-      AppliedEntry entry, LocalProposals.Taken proposal, EntryTimes times, long applied) {
-    if (proposal.caller() instanceof UnaryLifecycle<?> call) {
+  public void localProposalApplied(
+      AppliedEntry entry, LocalProposals.PendingProposal proposal, EntryTimes times, long applied) {
+    if (proposal.callback() instanceof UnaryLifecycle<?> call) {
       call.record().entryApplied(entry.result(), times, applied);
     } else {
       ownEntries.accept(entry);
     }
     long proposed = proposal.proposedNanos();
-    kind(entry.request()).whole[entry.success() ? 1 : 0].observe(applied - proposed);
+    kind(entry.requestField()).whole[entry.success() ? 1 : 0].observe(applied - proposed);
     if (times.appended() == 0) {
       return;
     }

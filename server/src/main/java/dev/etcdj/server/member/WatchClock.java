@@ -1,11 +1,11 @@
 package dev.etcdj.server.member;
 
-import dev.etcdj.core.pipeline.WatchTimes;
+import dev.etcdj.core.pipeline.WatchSendTimer;
 import dev.etcdj.server.observability.metrics.StorageMetrics;
 import java.util.function.LongSupplier;
 
 /// Times what is sent to watchers.
-record WatchClock(StorageMetrics metrics, LongSupplier nanoClock) implements WatchTimes {
+record WatchClock(StorageMetrics metrics, LongSupplier nanoClock) implements WatchSendTimer {
   @Override
   public long begin() {
     return nanoClock.getAsLong();

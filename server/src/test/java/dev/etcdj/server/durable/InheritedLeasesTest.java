@@ -71,7 +71,7 @@ class InheritedLeasesTest {
     }
     for (int i = 0; i < keys; i++) {
       long lease = leases.leaseOf(key(i));
-      long ttl = lease == 0 ? 0 : Objects.requireNonNull(leases.holding(lease)).ttlSeconds();
+      long ttl = lease == 0 ? 0 : Objects.requireNonNull(leases.keySummary(lease)).ttlSeconds();
       assertEquals(ttlOfKey(i), ttl, "key " + i);
     }
     return leases;
@@ -82,7 +82,9 @@ class InheritedLeasesTest {
     for (long old : LEASES) {
       assertFalse(leases.exists(old));
     }
-    leases.all().forEach(lease -> assertEquals(lease.ttlSeconds(), lease.inheritedSeconds()));
+    leases
+        .all()
+        .forEach(lease -> assertEquals(lease.ttlSeconds(), lease.remainingOrFullTtlSeconds()));
   }
 
   @Test

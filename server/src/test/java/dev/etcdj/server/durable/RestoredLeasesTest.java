@@ -27,6 +27,6 @@ class RestoredLeasesTest {
     try (ReadView view = backend.read()) {
       leases.load(view);
     }
-    assertEquals(30, leases.all().getFirst().inheritedSeconds());
+    assertEquals(30, leases.all().getFirst().remainingOrFullTtlSeconds());
   }
 }

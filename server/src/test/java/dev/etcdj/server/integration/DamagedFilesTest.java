@@ -294,7 +294,7 @@ class DamagedFilesTest {
 
   private record NoDirectory() implements dev.etcdj.core.membership.PeerDirectory {
     @Override
-    public void memberAt(long id, List<String> peerUrls) {}
+    public void memberAddedOrUpdated(long id, List<String> peerUrls) {}
 
     @Override
     public void memberRemoved(long id) {}

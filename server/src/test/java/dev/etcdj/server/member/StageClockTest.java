@@ -65,7 +65,7 @@ class StageClockTest {
 
   @Test
   void eachStageOfAWriteIsMeasured() {
-    clock.answered(put(), proposedAt(MILLIS), at(2, 402, 410), 412 * MILLIS);
+    clock.localProposalApplied(put(), proposedAt(MILLIS), at(2, 402, 410), 412 * MILLIS);
     String page = metrics.print();
     Map.of("queue", "0.001", "fsync", "0.4", "quorum", "0.008", "apply", "0.002")
         .forEach(
@@ -87,8 +87,8 @@ class StageClockTest {
         "Put key:\"/a\" value_size:6", lines.list.getFirst().getKeyValuePairs().get(3).value);
   }
 
-  private static LocalProposals.Taken proposedAt(long nanos) {
-    return new LocalProposals.Taken() {
+  private static LocalProposals.PendingProposal proposedAt(long nanos) {
+    return new LocalProposals.PendingProposal() {
       @Override
       public @Nullable Command commandOf(byte[] entryData) {
         return null;
@@ -100,7 +100,7 @@ class StageClockTest {
       }
 
       @Override
-      public Object caller() {
+      public Object callback() {
         return this;
       }
 

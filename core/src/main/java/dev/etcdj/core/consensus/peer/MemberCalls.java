@@ -75,7 +75,7 @@ public record MemberCalls(Membership membership, PeerCalls peers) {
   public void serve(
       byte[] request,
       int arguments,
-      PeerCalls.Answer callback,
+      PeerCalls.ResponseCallback callback,
       Function<ByteBuffer, byte @Nullable []> handler) {
     ByteBuffer query = ByteBuffer.wrap(request);
     if (request.length != queryBytes(arguments)

@@ -9,7 +9,12 @@ import java.util.List;
 public interface PeerCalls {
   /// @param peerUrls all URLs of the member; the call uses any one that works
   /// @param timeoutNanos how long the caller waits for the response
-  void post(List<String> peerUrls, String path, byte[] body, long timeoutNanos, Answer callback);
+  void post(
+      List<String> peerUrls,
+      String path,
+      byte[] body,
+      long timeoutNanos,
+      ResponseCallback callback);
 
   /// Returns a variant for requests that do no harm when they arrive twice or out of order. It may
   /// send a request again when the connection breaks.
@@ -25,7 +30,7 @@ public interface PeerCalls {
 
   /// Receives the response to a call. It is called once, on any thread, and must not block.
   @FunctionalInterface
-  interface Answer {
+  interface ResponseCallback {
     /// @param status the HTTP status, or 0 if there was no response
     void done(int status, byte[] body);
   }
@@ -33,6 +38,6 @@ public interface PeerCalls {
   /// Serves the requests that other members post to one path. Must not block.
   @FunctionalInterface
   interface Handler {
-    void serve(byte[] body, Answer callback);
+    void serve(byte[] body, ResponseCallback callback);
   }
 }

@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 /// A request that waits for its entry to be committed and applied. It ends when the entry is
 /// applied, the deadline passes, the client cancels, or the member stops. Only the thread that
 /// removes it from [Waiters] may complete it, so it completes at most once.
-public final class Proposal implements LocalProposals.Taken, ProposalListener {
+public final class Proposal implements LocalProposals.PendingProposal, ProposalListener {
   private final Waiters waiters;
   private final @Nullable Command command;
   private final ProposalCallback callback;
@@ -72,7 +72,7 @@ public final class Proposal implements LocalProposals.Taken, ProposalListener {
 
   @Override
   public boolean mayProposeIn(long present) {
-    if (!waiters.holds(this)) {
+    if (!waiters.contains(this)) {
       return false;
     }
     if (abandoned || (onlyInTerm != 0 && present != onlyInTerm)) {
@@ -84,7 +84,7 @@ public final class Proposal implements LocalProposals.Taken, ProposalListener {
   }
 
   /// Clears the term before the proposal is submitted to Raft again. Runs on the apply loop.
-  void again() {
+  void resetTerm() {
     term = 0;
   }
 
@@ -114,7 +114,7 @@ public final class Proposal implements LocalProposals.Taken, ProposalListener {
   }
 
   @Override
-  public Object caller() {
+  public Object callback() {
     return callback;
   }
 

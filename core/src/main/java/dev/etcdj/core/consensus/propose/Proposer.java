@@ -158,7 +158,7 @@ public final class Proposer {
   /// Resubmits a proposal. A membership change is dropped instead and its caller decides whether to
   /// retry, because the membership may have changed in the meantime.
   private void proposeAgain(Proposal proposal) {
-    proposal.again();
+    proposal.resetTerm();
     if (proposal.data.length == 0) {
       proposal.dropped();
     } else if (!raft.propose(Bytes.wrap(proposal.data), proposal)) {

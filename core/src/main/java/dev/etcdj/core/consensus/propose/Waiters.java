@@ -26,7 +26,7 @@ public final class Waiters implements LocalProposals {
 
   private final AtomicInteger count = new AtomicInteger();
   private final int mask;
-  private final ApplyPace applyTime = new ApplyPace();
+  private final ApplyTimeAverage applyTime = new ApplyTimeAverage();
 
   /// @param capacity a power of two
   public Waiters(RequestIds ids, int capacity) {
@@ -72,7 +72,7 @@ public final class Waiters implements LocalProposals {
 
   @Override
   public void applied(long nanos) {
-    applyTime.took(nanos);
+    applyTime.addSample(nanos);
   }
 
   long applyNanosPerEntry() {
@@ -80,11 +80,11 @@ public final class Waiters implements LocalProposals {
   }
 
   /// Returns the maximum number of waiting proposals.
-  int room() {
+  int capacity() {
     return slots.length();
   }
 
-  boolean holds(Proposal proposal) {
+  boolean contains(Proposal proposal) {
     return slots.get(slot(proposal.id)) == proposal;
   }
 
@@ -101,7 +101,7 @@ public final class Waiters implements LocalProposals {
   /// Visits all waiting proposals. It may miss those that are registered during the scan.
   void forEach(Consumer<Proposal> visitor) {
     for (int block = 0; block < occupied.length(); block++) {
-      int end = occupied.get(block) == 0 ? 0 : Math.min(room(), (block + 1) * BLOCK_SLOTS);
+      int end = occupied.get(block) == 0 ? 0 : Math.min(capacity(), (block + 1) * BLOCK_SLOTS);
       for (int slot = block * BLOCK_SLOTS; slot < end; slot++) {
         Proposal proposal = slots.get(slot);
         if (proposal != null) {

@@ -12,7 +12,7 @@ public final class ByteCount {
   }
 
   /// Adds `bytes` if the total stays within the limit. If the count is 0, it accepts any size.
-  public boolean take(long bytes) {
+  public boolean tryAcquire(long bytes) {
     long total = held.addAndGet(bytes);
     if (total <= limit || total == bytes) {
       return true;
@@ -21,7 +21,7 @@ public final class ByteCount {
     return false;
   }
 
-  public void giveBack(long bytes) {
+  public void release(long bytes) {
     held.addAndGet(-bytes);
   }
 

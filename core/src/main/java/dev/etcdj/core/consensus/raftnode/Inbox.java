@@ -32,12 +32,12 @@ final class Inbox {
   /// @return false if the inbox is full
   boolean offer(Input input) {
     long weight = weightOf(input);
-    if (weight > 0 && !appendBytes.take(weight)) {
+    if (weight > 0 && !appendBytes.tryAcquire(weight)) {
       return false;
     }
     boolean accepted = queue.offer(input);
     if (!accepted) {
-      appendBytes.giveBack(weight);
+      appendBytes.release(weight);
     }
     return accepted;
   }
@@ -53,7 +53,7 @@ final class Inbox {
   /// the entries only after the batch, so until then the inbox's limit must cover them.
   void releasePolled() {
     if (polledBytes > 0) {
-      appendBytes.giveBack(polledBytes);
+      appendBytes.release(polledBytes);
       polledBytes = 0;
     }
   }

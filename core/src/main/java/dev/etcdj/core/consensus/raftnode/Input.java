@@ -47,7 +47,7 @@ sealed interface Input {
       implements Input {}
 
   /// Requests the match index of each member.
-  record AskMatchIndexes(CompletableFuture<Map<Long, Long>> answer) implements Input {}
+  record MatchIndexesRequest(CompletableFuture<Map<Long, Long>> result) implements Input {}
 
   /// Shortens the first election timeout by this many ticks.
   record AdvanceTicks(int ticks) implements Input {}
@@ -67,7 +67,7 @@ sealed interface Input {
   record EntriesLoaded() implements Input {}
 
   /// Applies a committed configuration change to Raft.
-  record ChangeConfiguration(ConfChange change, CompletableFuture<ConfState> inForce)
+  record ChangeConfiguration(ConfChange change, CompletableFuture<ConfState> result)
       implements Input {}
 
   /// The store is durable up to the checkpoint, so the log may be compacted.

@@ -31,7 +31,7 @@ final class LeaderLoss {
   private static final int MAX_FALSE_ALARMS = 2;
 
   /// The count of false alarms is reset after this many election timeouts without one.
-  static final int FORGET_TIMEOUTS = 300;
+  static final int FALSE_ALARM_RESET_TIMEOUTS = 300;
 
   private final RawNode node;
   private final int electionTicks;
@@ -75,7 +75,7 @@ final class LeaderLoss {
   }
 
   /// Counts a false alarm if the message from member `id` shows that the suspect is still running.
-  void heard(long id) {
+  void messageReceived(long id) {
     if (id == suspect && suspectTicks >= IN_FLIGHT_TICKS) {
       suspect = 0;
       suspectTicks = 0;
@@ -106,7 +106,7 @@ final class LeaderLoss {
       suspect = 0;
       suspectTicks = 0;
     }
-    if (++ticksSinceFalseAlarm > (long) FORGET_TIMEOUTS * electionTicks) {
+    if (++ticksSinceFalseAlarm > (long) FALSE_ALARM_RESET_TIMEOUTS * electionTicks) {
       falseAlarms = 0;
     }
     List<Long> candidates = campaignOrder;

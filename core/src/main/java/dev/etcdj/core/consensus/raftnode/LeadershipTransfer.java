@@ -117,7 +117,7 @@ final class LeadershipTransfer {
 
   /// Detects that this member has stepped down for a transfer. Call it before [RaftEvents#changed]
   /// reports a new leader, role or term.
-  void changing(RaftView view) {
+  void beforeViewChange(RaftView view) {
     SentTimeoutNow pending = timeoutNow;
     if (pending != null
         && pending.steppedDown == null
@@ -127,7 +127,7 @@ final class LeadershipTransfer {
   }
 
   /// Completes the transfer if another member is the leader. Call it after [RaftEvents#changed].
-  void changed(RaftView view) {
+  void afterViewChange(RaftView view) {
     if (!view.hasLeader()) {
       return;
     }
@@ -137,7 +137,7 @@ final class LeadershipTransfer {
       timeoutNow = null;
       sent = pending.steppedDown;
       if (!view.isLeader()) {
-        events.handedOver(view, pending.reason);
+        events.leadershipTransferred(view, pending.reason);
       }
     }
     CompletableFuture<Boolean> running = outcome;
@@ -160,7 +160,7 @@ final class LeadershipTransfer {
     CompletableFuture<Boolean> running = outcome;
     if (running != null && --ticksLeft <= 0) {
       outcome = null;
-      LeaderNews.transferOverdue(target, reason);
+      LeadershipLogger.transferTimedOut(target, reason);
       running.complete(false);
     }
   }

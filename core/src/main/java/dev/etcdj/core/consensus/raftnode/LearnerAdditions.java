@@ -22,7 +22,7 @@ final class LearnerAdditions {
   private LearnerAdditions() {}
 
   /// Returns the index of the last entry that adds a learner with a non-default limit, or 0.
-  static long lastWithOwnLimit(List<Entry> entries) {
+  static long lastWithCustomLimit(List<Entry> entries) {
     for (int i = entries.size() - 1; i >= 0; i--) {
       if (hasCustomLimit(entries.get(i))) {
         return entries.get(i).index();

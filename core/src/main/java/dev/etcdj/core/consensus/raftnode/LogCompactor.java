@@ -111,7 +111,7 @@ public final class LogCompactor {
     this.limits = limits;
     this.lastCheckpoint = log.memory().snapshot().index();
     this.lastCompaction = log.firstIndex() - 1;
-    this.lastUnreplayable = LearnerAdditions.lastWithOwnLimit(appliedChanges);
+    this.lastUnreplayable = LearnerAdditions.lastWithCustomLimit(appliedChanges);
     compactUnreplayable();
   }
 
@@ -127,7 +127,7 @@ public final class LogCompactor {
     long index = entries.getLast().index();
     log.appliedTo(index);
     freeMemory();
-    lastUnreplayable = Math.max(lastUnreplayable, LearnerAdditions.lastWithOwnLimit(entries));
+    lastUnreplayable = Math.max(lastUnreplayable, LearnerAdditions.lastWithCustomLimit(entries));
     compactUnreplayable();
     bytesSinceCheckpoint += MemoryLog.weightOf(entries);
     if (index - lastCheckpoint > limits.snapshotCount
@@ -226,7 +226,7 @@ public final class LogCompactor {
     }
     lastCheckpoint = checkpoint.index();
     retainSegments(node.status().progress());
-    pump.mark(
+    pump.writeSnapshotRecord(
         checkpoint,
         () -> {
           LOG.atInfo()
@@ -243,7 +243,7 @@ public final class LogCompactor {
   }
 
   /// Records that a snapshot is being sent to a follower.
-  void snapshotLeaves(long to, long nowNanos) {
+  void snapshotSending(long to, long nowNanos) {
     receivers.put(to, new Receiver(log.applied(), nowNanos + RECEIVER_RETENTION_NANOS));
   }
 

@@ -38,12 +38,12 @@ final class ProposalQueue {
   /// @return false if the queue is full
   boolean offer(Input.FromClient input) {
     long weight = weightOf(input);
-    if (weight > 0 && !counterOf(input).take(weight)) {
+    if (weight > 0 && !counterOf(input).tryAcquire(weight)) {
       return false;
     }
     boolean accepted = queue.offer(input);
     if (!accepted && weight > 0) {
-      counterOf(input).giveBack(weight);
+      counterOf(input).release(weight);
     }
     return accepted;
   }
@@ -52,7 +52,7 @@ final class ProposalQueue {
     Input.FromClient input = queue.poll();
     long weight = input == null ? 0 : weightOf(input);
     if (input != null && weight > 0) {
-      counterOf(input).giveBack(weight);
+      counterOf(input).release(weight);
     }
     return input;
   }

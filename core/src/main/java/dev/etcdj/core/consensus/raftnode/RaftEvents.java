@@ -30,10 +30,10 @@ public interface RaftEvents {
   }
 
   /// Signals that the leader of `term` has sent `TimeoutNow` to this member.
-  default void askedToLead(long term) {}
+  default void timeoutNowReceived(long term) {}
 
   /// Signals that this member has transferred leadership, and another member is the leader.
-  default void handedOver(RaftView now, TransferReason reason) {}
+  default void leadershipTransferred(RaftView now, TransferReason reason) {}
 
   /// Delivers the responses to [RaftHandle#readIndex].
   void readStates(List<ReadState> states);

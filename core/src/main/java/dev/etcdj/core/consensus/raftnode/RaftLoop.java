@@ -33,7 +33,7 @@ public final class RaftLoop implements Agent, RaftHandle {
   private final LogCompactor logCompactor;
   private final LeadershipTransfer transfer;
   private final LeaderLoss leaderLoss;
-  private final HeldChanges deferredChanges;
+  private final DeferredConfChanges deferredChanges;
   private final SnapshotRetries snapshotRetries;
   private final EarlyCampaign earlyCampaign;
   private final RaftEvents events;
@@ -41,7 +41,7 @@ public final class RaftLoop implements Agent, RaftHandle {
   private final Runnable wake;
   private final Runnable invoke;
   private final TickSchedule schedule;
-  private final LeaderDoubt staleLeader;
+  private final StaleLeaderDetector staleLeader;
   private final LongAdder lateHeartbeats = new LongAdder();
 
   /// Holds peer messages and ReadIndex requests.
@@ -111,7 +111,7 @@ public final class RaftLoop implements Agent, RaftHandle {
     this.logCompactor = logCompactor;
     this.transfer = new LeadershipTransfer(node, pump.peers(), events, ticks.electionTicks());
     this.leaderLoss = new LeaderLoss(node, ticks.electionTicks());
-    this.deferredChanges = new HeldChanges(node);
+    this.deferredChanges = new DeferredConfChanges(node);
     this.snapshotRetries = new SnapshotRetries(node, ticks.electionTicks());
     this.earlyCampaign = new EarlyCampaign(node);
     this.events = events;
@@ -119,7 +119,7 @@ public final class RaftLoop implements Agent, RaftHandle {
     this.wake = wake;
     this.invoke = invoke;
     this.schedule = new TickSchedule(ticks);
-    this.staleLeader = new LeaderDoubt(ticks);
+    this.staleLeader = new StaleLeaderDetector(ticks);
     this.inbox = new Inbox(capacity.count(), capacity.proposalBytes());
     this.proposals = new ProposalQueue(capacity.count(), capacity.proposalBytes());
     var status = node.status();
@@ -207,13 +207,13 @@ public final class RaftLoop implements Agent, RaftHandle {
 
   private boolean tick() {
     long now = nanoClock.getAsLong();
-    pump.turnBegins(now);
+    pump.startIteration(now);
     if (schedule.nanosUntilDue(now) > 0) {
       return false;
     }
     if (schedule.isPaused(now)) {
       // This must precede the tick, which ends the pause for callers of mayHaveSuccessor().
-      staleLeader.begin();
+      staleLeader.startSuspecting();
     }
     long lateNanos = schedule.take(now);
     if (lateNanos > schedule.intervalNanos() && view().isLeader()) {
@@ -256,13 +256,13 @@ public final class RaftLoop implements Agent, RaftHandle {
   private boolean takeProposals() {
     int taken = 0;
     while (taken < MAX_INPUTS_PER_ITERATION) {
-      Input.FromClient released = deferredChanges.next();
+      Input.FromClient released = deferredChanges.poll();
       Input.FromClient input = released != null ? released : proposals.poll();
       if (input == null) {
         break;
       }
       taken++;
-      if (deferredChanges.hold(input)) {
+      if (deferredChanges.deferOrDrop(input)) {
         continue;
       }
       if (!input.listener().mayProposeIn(node.term())) {
@@ -315,7 +315,7 @@ public final class RaftLoop implements Agent, RaftHandle {
       case Input.Transfer(long to) -> node.transferLeader(to);
       case Input.TransferLeadership(long to, TransferReason reason, var outcome) ->
           transfer.begin(to, reason, outcome);
-      case Input.AskMatchIndexes(CompletableFuture<Map<Long, Long>> result) ->
+      case Input.MatchIndexesRequest(CompletableFuture<Map<Long, Long>> result) ->
           result.complete(matches());
       case Input.AdvanceTicks(int ticks) -> {
         for (int i = 0; i < ticks; i++) {
@@ -345,7 +345,7 @@ public final class RaftLoop implements Agent, RaftHandle {
   }
 
   private void onSnapshotSending(long to) {
-    logCompactor.snapshotLeaves(to, nanoClock.getAsLong());
+    logCompactor.snapshotSending(to, nanoClock.getAsLong());
     snapshotRetries.sending(to);
   }
 
@@ -378,15 +378,15 @@ public final class RaftLoop implements Agent, RaftHandle {
   ///
   /// If that queue is full, the proposal is dropped, as if the network had lost it.
   private void received(Message message) {
-    leaderLoss.heard(message.from());
+    leaderLoss.messageReceived(message.from());
     if (message instanceof Message.TimeoutNow) {
-      events.askedToLead(message.term());
+      events.timeoutNowReceived(message.term());
     }
     if (message instanceof Message.Propose proposal
         && (node.isTransferringLeadership()
             || pump.isLogBehind()
             || isFull()
-            || deferredChanges.comesTooSoon(proposal))) {
+            || deferredChanges.mustDefer(proposal))) {
       var _ = proposals.offer(new Input.Forwarded(proposal));
     } else if (!mustDropAppend(message)) {
       node.step(message);
@@ -423,12 +423,12 @@ public final class RaftLoop implements Agent, RaftHandle {
 
   private boolean handleReady() {
     boolean worked = false;
-    while (pump.accepts() && node.hasReady()) {
+    while (pump.acceptsReady() && node.hasReady()) {
       worked = true;
       boolean mustSyncCommit = node.mustSyncCommit();
       Ready ready = node.ready();
       if (node.isTransferringLeadership()) {
-        staleLeader.begin();
+        staleLeader.startSuspecting();
         transfer.sending(ready.messages());
       }
       publish(ready);
@@ -467,9 +467,9 @@ public final class RaftLoop implements Agent, RaftHandle {
             changes);
     view = now;
     if (soft != null || now.term() != before.term()) {
-      transfer.changing(now);
+      transfer.beforeViewChange(now);
       events.changed(before, now);
-      transfer.changed(now);
+      transfer.afterViewChange(now);
     }
   }
 
@@ -491,7 +491,7 @@ public final class RaftLoop implements Agent, RaftHandle {
               Input.SnapshotReport _,
               Input.Transfer _,
               Input.TransferLeadership _,
-              Input.AskMatchIndexes _,
+              Input.MatchIndexesRequest _,
               Input.AdvanceTicks _,
               Input.Campaign _,
               Input.EntriesLoaded _,
@@ -594,7 +594,7 @@ public final class RaftLoop implements Agent, RaftHandle {
   @Override
   public CompletableFuture<Map<Long, Long>> matchIndexes() {
     CompletableFuture<Map<Long, Long>> matches = new CompletableFuture<>();
-    submitInternal(new Input.AskMatchIndexes(matches));
+    submitInternal(new Input.MatchIndexesRequest(matches));
     return matches;
   }
 
@@ -627,6 +627,6 @@ public final class RaftLoop implements Agent, RaftHandle {
 
   @Override
   public boolean mayHaveSuccessor() {
-    return schedule.isPaused(nanoClock.getAsLong()) || staleLeader.doubts();
+    return schedule.isPaused(nanoClock.getAsLong()) || staleLeader.mayBeStale();
   }
 }

@@ -102,14 +102,14 @@ public final class ReadyPump {
   }
 
   /// Records the start time of an iteration of the loop.
-  void turnBegins(long nanos) {
+  void startIteration(long nanos) {
     iterationStartNanos = nanos;
   }
 
   /// Returns whether the pump can accept another `Ready`. The apply backlog does not count, because
   /// Raft already limits it. The apply loop may be blocked for minutes by a leader's snapshot or a
   /// full disk, and the member must still vote and respond to heartbeats.
-  boolean accepts() {
+  boolean acceptsReady() {
     return waitingForLog.size() < MAX_WAITING && waitingForSync == null;
   }
 
@@ -240,7 +240,7 @@ public final class ReadyPump {
   }
 
   /// Writes a snapshot record to the WAL, and runs `durable` once the record is durable.
-  void mark(Checkpoint checkpoint, Runnable durable) {
+  void writeSnapshotRecord(Checkpoint checkpoint, Runnable durable) {
     guard.check();
     WalSnapshot snapshot =
         new WalSnapshot(checkpoint.index(), checkpoint.term(), checkpoint.confState());

@@ -83,12 +83,12 @@ public final class AuthOperations {
     }
 
     @Override
-    public Permission permissionToBegin(Q request) {
+    public Permission upfrontPermission(Q request) {
       return Permission.NOTHING;
     }
 
     @Override
-    protected void answer(UnaryCall<Q> call, R result) {
+    protected void respond(UnaryCall<Q> call, R result) {
       call.reply(responseFactory.create(headers.message(revision.applyAsLong(result)), result));
     }
   }

@@ -124,7 +124,7 @@ public final class PasswordOperations {
     }
 
     @Override
-    protected void answer(UnaryCall<AuthUserAddRequest> call, ApplyResult.AuthDone result) {
+    protected void respond(UnaryCall<AuthUserAddRequest> call, ApplyResult.AuthDone result) {
       call.reply(
           AuthUserAddResponse.newBuilder().setHeader(headers.message(result.revision())).build());
     }
@@ -158,7 +158,7 @@ public final class PasswordOperations {
     }
 
     @Override
-    protected void answer(
+    protected void respond(
         UnaryCall<AuthUserChangePasswordRequest> call, ApplyResult.AuthDone result) {
       call.reply(
           AuthUserChangePasswordResponse.newBuilder()
@@ -239,7 +239,7 @@ public final class PasswordOperations {
                   .setName(call.request().getName())
                   .setSimpleToken(credentials.tokens().newPrefix())
                   .build();
-          call.waitsFor(
+          call.trackProposal(
               proposer.propose(
                   InternalRaftRequest.AUTHENTICATE_FIELD_NUMBER,
                   login,
@@ -282,7 +282,7 @@ public final class PasswordOperations {
                       try {
                         next.accept(value);
                       } catch (RuntimeException e) {
-                        CallErrors.thrown(call, name(), e);
+                        CallErrors.failCall(call, name(), e);
                       }
                     }
                   });

@@ -54,7 +54,7 @@ public final class TokenAuthenticator implements Authenticator {
   }
 
   private boolean isEntryUnapplied(String token) {
-    return tokens.madeAt(token) > applier.appliedIndex();
+    return tokens.creationIndex(token) > applier.appliedIndex();
   }
 
   /// Waits for the entry that created the token, which another member may have applied first

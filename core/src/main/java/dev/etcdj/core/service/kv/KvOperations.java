@@ -127,12 +127,12 @@ public final class KvOperations {
     /// The apply loop checks the permission of a write. Only a read-only transaction, which is not
     /// proposed, is checked up front.
     @Override
-    public final Permission permissionToBegin(Q request) {
+    public final Permission upfrontPermission(Q request) {
       return route(request) == Route.PROPOSE ? Permission.NOTHING : permission(request);
     }
 
     @Override
-    protected final void answer(UnaryCall<Q> call, ApplyResult.Executed result) {
+    protected final void respond(UnaryCall<Q> call, ApplyResult.Executed result) {
       call.reply(
           switch (result.result()) {
             case OpResult.Put put -> new Replies.Put(headers.encode(put.revision()), put.prevKv());
@@ -323,7 +323,7 @@ public final class KvOperations {
     /// Responds at once, or for a physical compaction after the old revisions are deleted and the
     /// backend has committed.
     @Override
-    protected void answer(UnaryCall<CompactionRequest> call, ApplyResult.Compacted result) {
+    protected void respond(UnaryCall<CompactionRequest> call, ApplyResult.Compacted result) {
       if (!call.request().getPhysical()) {
         reply(call, result);
         return;

@@ -91,13 +91,13 @@ final class RangeStreamHandler implements StreamHandler<RangeRequest>, ReadCallb
     AuthInfo authorized =
         call.hasEnded() || received == null
             ? null
-            : access.admitted(operation, received, call, this);
+            : access.authorizeOrFail(operation, received, call, this);
     if (authorized == null || received == null) {
       return;
     }
     principal = authorized;
     call.permit().setKey(received.getKey());
-    call.open();
+    call.sendHeaders();
     query = Commands.query(received);
     nextKey = received.getKey();
     remainingKeys = received.getLimit() > 0 ? received.getLimit() : Long.MAX_VALUE;
@@ -136,7 +136,7 @@ final class RangeStreamHandler implements StreamHandler<RangeRequest>, ReadCallb
               maxBytes -> store.rangeChunk(chunk, maxBytes, needsCount),
               result -> send(original, result));
     } catch (RuntimeException e) {
-      CallErrors.thrown(call, operation.name(), e);
+      CallErrors.failCall(call, operation.name(), e);
     }
   }
 
@@ -165,7 +165,7 @@ final class RangeStreamHandler implements StreamHandler<RangeRequest>, ReadCallb
     boolean last = !more || remainingKeys == 0 || kvs.isEmpty();
     if (last) {
       // The auth revision is checked once, at the end of the stream (KV-61).
-      Access.requireCurrent(principal, operation.state);
+      Access.requireCurrentAuthRevision(principal, operation.state);
     }
     Replies.Range reply =
         last

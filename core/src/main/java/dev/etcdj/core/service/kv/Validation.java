@@ -155,7 +155,7 @@ final class Validation {
     }
 
     private void addPut(ByteString key, boolean mustBeUnique) {
-      if ((!puts.add(key) && mustBeUnique) || deletes.contain(key)) {
+      if ((!puts.add(key) && mustBeUnique) || deletes.contains(key)) {
         throw RpcError.DUPLICATE_KEY.exception();
       }
     }

@@ -174,7 +174,7 @@ final class KeepAliveHandler implements StreamHandler<LeaseKeepAliveRequest> {
       }
     }
 
-    /// Authorizes the request. Unlike [Access#permits], it does not end the call at
+    /// Authorizes the request. Unlike [Access#passesAuthorization], it does not end the call at
     /// once, because the error must follow the responses to earlier requests.
     private boolean isPermitted() {
       EtcdException refusal;
@@ -183,7 +183,7 @@ final class KeepAliveHandler implements StreamHandler<LeaseKeepAliveRequest> {
         if (principal == null) {
           return false;
         }
-        refusal = access.refusal(principal, operation, request);
+        refusal = access.permissionError(principal, operation, request);
       } catch (EtcdException e) {
         refusal = e;
       }

@@ -86,7 +86,7 @@ public final class LeaseOperations {
     }
 
     @Override
-    protected void answer(UnaryCall<LeaseGrantRequest> call, ApplyResult.Granted result) {
+    protected void respond(UnaryCall<LeaseGrantRequest> call, ApplyResult.Granted result) {
       call.reply(
           LeaseGrantResponse.newBuilder()
               .setHeader(headers.message(result.revision()))
@@ -118,12 +118,12 @@ public final class LeaseOperations {
 
     /// The apply loop checks the permission for the lease's keys.
     @Override
-    public Permission permissionToBegin(LeaseRevokeRequest request) {
+    public Permission upfrontPermission(LeaseRevokeRequest request) {
       return Permission.ANY_USER;
     }
 
     @Override
-    protected void answer(UnaryCall<LeaseRevokeRequest> call, ApplyResult.Revoked result) {
+    protected void respond(UnaryCall<LeaseRevokeRequest> call, ApplyResult.Revoked result) {
       call.reply(
           LeaseRevokeResponse.newBuilder().setHeader(headers.message(result.revision())).build());
     }
@@ -284,7 +284,7 @@ public final class LeaseOperations {
     }
 
     @Override
-    public boolean needsEntries() {
+    public boolean dependsOnApply() {
       return false;
     }
 

@@ -6,7 +6,7 @@ import dev.etcdj.core.pipeline.ProgressAfterReads;
 import dev.etcdj.core.pipeline.StreamCall;
 import dev.etcdj.core.pipeline.StreamHandler;
 import dev.etcdj.core.pipeline.WatchFlowControl;
-import dev.etcdj.core.pipeline.WatchTimes;
+import dev.etcdj.core.pipeline.WatchSendTimer;
 import dev.etcdj.core.statemachine.auth.AuthInfo;
 import dev.etcdj.core.statemachine.wire.WatchReply;
 import dev.etcdj.mvcc.watch.WatchMessage;
@@ -50,7 +50,7 @@ final class WatchHandler
   private boolean wantsRequest;
 
   /// The kind of messages that the current round has sent; null if it has sent none.
-  private WatchTimes.@Nullable Kind roundKind;
+  private WatchSendTimer.@Nullable Kind roundKind;
 
   private int roundEvents;
 
@@ -150,7 +150,7 @@ final class WatchHandler
         if (principal == null) {
           return false;
         }
-        EtcdException refusal = access.refusal(principal, operation, request);
+        EtcdException refusal = access.permissionError(principal, operation, request);
         if (refusal != null) {
           throw refusal;
         }
@@ -158,7 +158,7 @@ final class WatchHandler
       call.permit().setKey(create.getKey());
       stream.create(spec(create));
     } catch (EtcdException e) {
-      stream.refuse(AuthRefusals.reason(e));
+      stream.refuse(WatchAuthErrors.cancelReason(e));
     }
     return true;
   }
@@ -180,7 +180,7 @@ final class WatchHandler
   /// only that watcher. Any other error, such as a timeout, ends the stream.
   @Override
   public void failed(EtcdException error) {
-    if (!AuthRefusals.isRefusal(error)) {
+    if (!WatchAuthErrors.isAuthError(error)) {
       call.failed(error);
       return;
     }
@@ -188,7 +188,7 @@ final class WatchHandler
         .execute(
             () -> {
               if (pendingRequest != null && !call.hasEnded()) {
-                stream.refuse(AuthRefusals.reason(error));
+                stream.refuse(WatchAuthErrors.cancelReason(error));
                 finishRequest();
               }
             });
@@ -233,7 +233,7 @@ final class WatchHandler
     if (call.hasEnded()) {
       return;
     }
-    call.open();
+    call.sendHeaders();
     if (!call.isReady()) {
       queueBackgroundRound();
       return;
@@ -294,18 +294,18 @@ final class WatchHandler
   private void count(WatchMessage message) {
     if (message.eventCount() > 0) {
       roundEvents += message.eventCount();
-      roundKind = WatchTimes.Kind.EVENTS;
+      roundKind = WatchSendTimer.Kind.EVENTS;
     } else if (roundEvents == 0) {
       roundKind =
           message instanceof WatchMessage.Progress
-              ? WatchTimes.Kind.PROGRESS
-              : WatchTimes.Kind.CONTROL;
+              ? WatchSendTimer.Kind.PROGRESS
+              : WatchSendTimer.Kind.CONTROL;
     }
   }
 
   /// Messages with events from history are large, so they are written one at a time.
   @Override
-  public boolean mayFollow() {
+  public boolean allowsBatching() {
     return !stream.isBehind();
   }
 
@@ -314,7 +314,7 @@ final class WatchHandler
   /// watchers with `progress_notify` are notified, because other clients expect events in every
   /// response.
   @Override
-  public void beforeMove() {
+  public void beforeFailover() {
     stream.notifyProgress();
     sendAll();
   }

@@ -9,7 +9,7 @@ import dev.etcdj.core.pipeline.StreamHandler;
 import dev.etcdj.core.pipeline.StreamLifecycle;
 import dev.etcdj.core.pipeline.StreamOperation;
 import dev.etcdj.core.pipeline.WatchFlowControl;
-import dev.etcdj.core.pipeline.WatchTimes;
+import dev.etcdj.core.pipeline.WatchSendTimer;
 import dev.etcdj.core.statemachine.auth.Permission;
 import dev.etcdj.core.statemachine.wire.ResponseHeaders;
 import dev.etcdj.mvcc.watch.WatchHub;
@@ -28,14 +28,14 @@ public final class WatchOperations {
     final WatchHub watches;
     final ResponseHeaders headers;
     final ProgressAfterReads progressAfterReads;
-    final WatchTimes watchTimes;
+    final WatchSendTimer watchTimes;
     public final Set<OpenWatch> open = ConcurrentHashMap.newKeySet();
 
     public Watch(
         WatchHub watches,
         ResponseHeaders headers,
         ProgressAfterReads progressAfterReads,
-        WatchTimes watchTimes) {
+        WatchSendTimer watchTimes) {
       super(
           "etcdserverpb.Watch/Watch",
           WatchRequest.getDefaultInstance(),

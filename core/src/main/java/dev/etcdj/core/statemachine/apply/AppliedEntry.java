@@ -5,7 +5,7 @@ import dev.etcdj.raft.log.Bytes;
 
 /// An applied entry, as it is passed to an [ApplyListener].
 ///
-/// @param request the field number of its request in `InternalRaftRequest`
+/// @param requestField the field number of its request in `InternalRaftRequest`
 /// @param data the encoded `InternalRaftRequest`
 /// @param success false if the entry was refused, or if it was executed but exceeded the quota
-public record AppliedEntry(int request, Bytes data, ApplyResult result, boolean success) {}
+public record AppliedEntry(int requestField, Bytes data, ApplyResult result, boolean success) {}

@@ -4,9 +4,9 @@ import dev.etcdj.core.agent.AgentGuard;
 import dev.etcdj.core.statemachine.space.StoreSpace;
 import dev.etcdj.core.statemachine.state.ApplyResult;
 import dev.etcdj.core.statemachine.state.Command;
-import dev.etcdj.core.statemachine.state.EffectSums;
-import dev.etcdj.core.statemachine.state.Executor;
+import dev.etcdj.core.statemachine.state.CommandExecutor;
 import dev.etcdj.core.statemachine.state.ReplicatedState;
+import dev.etcdj.core.statemachine.state.WriteSetChecksums;
 import dev.etcdj.core.statemachine.wire.EntryDecoder;
 import dev.etcdj.core.statemachine.wire.EntryHeader;
 import dev.etcdj.core.statemachine.wire.SmallEntries;
@@ -37,13 +37,13 @@ import org.jspecify.annotations.Nullable;
 @OwnedBy("apply-loop")
 public final class Applier {
   private final ReplicatedState state;
-  private final Consent raft;
+  private final ConfChangeApplier raft;
   private final ConfChangeCodec codec;
   private final LocalProposals proposals;
   private final StoreSpace space;
   private final LongConsumer termBegan;
   private final ApplyListener listener;
-  private final Executor executor;
+  private final CommandExecutor executor;
   private final AgentGuard guard = new AgentGuard("apply-loop");
 
   /// The compaction that wakes the apply loop when it completes.
@@ -56,7 +56,7 @@ public final class Applier {
 
   /// Passes committed configuration changes to Raft.
   @FunctionalInterface
-  public interface Consent {
+  public interface ConfChangeApplier {
     /// Applies a committed change in Raft. The future completes with the new configuration.
     CompletableFuture<ConfState> applyConfChange(ConfChange change);
   }
@@ -65,7 +65,7 @@ public final class Applier {
   ///     term (RAFT-122, RAFT-132). It runs on the apply loop and must not block.
   public Applier(
       ReplicatedState state,
-      Consent raft,
+      ConfChangeApplier raft,
       ConfChangeCodec codec,
       LocalProposals proposals,
       StoreSpace space,
@@ -78,7 +78,7 @@ public final class Applier {
     this.space = space;
     this.termBegan = termBegan;
     this.listener = listener;
-    this.executor = new Executor(state);
+    this.executor = new CommandExecutor(state);
     resume();
   }
 
@@ -96,7 +96,7 @@ public final class Applier {
   }
 
   /// Continues from a snapshot that has just been installed in the store.
-  void installed(Snapshot snapshot) {
+  void snapshotInstalled(Snapshot snapshot) {
     guard.check();
     proposals.entriesSkipped();
     resume();
@@ -110,8 +110,8 @@ public final class Applier {
 
   /// The write-set checksums of the entries that this member has applied. Only the apply loop may
   /// use them.
-  public EffectSums effects() {
-    return executor.effects();
+  public WriteSetChecksums writeSetChecksums() {
+    return executor.writeSetChecksums();
   }
 
   /// The index of the last applied entry, whose writes are visible to readers. Thread-safe.
@@ -135,7 +135,7 @@ public final class Applier {
   ///
   /// @param times the timestamps of the batch in which the entry was committed
   /// @return null if the entry is done; for a configuration change, a future that must complete
-  ///     before the caller calls [#finish]
+  ///     before the caller calls [#finishConfChange]
   @Nullable CompletableFuture<ConfState> apply(Entry entry, EntryTimes times) {
     guard.check();
     if (entry.index() <= appliedIndex) {
@@ -180,7 +180,7 @@ public final class Applier {
     long startNanos = listener.nanos();
     EntryHeader header;
     Command command;
-    LocalProposals.Taken proposal;
+    LocalProposals.PendingProposal proposal;
     try {
       header = EntryDecoder.header(data);
       proposal = proposals.take(header.requestId());
@@ -189,16 +189,16 @@ public final class Applier {
     } catch (IOException e) {
       throw new InvariantViolation("entry " + entry.index() + " does not decode: " + e);
     }
-    long cost = Executor.cost(command);
+    long cost = CommandExecutor.cost(command);
     boolean fits = space.fitsQuota(cost);
-    executor.nextEntryBytes(MemoryLog.heapBytesOf(entry.data()));
-    ApplyResult result = executor.execute(command, header.who(), entry.index(), entry.term());
+    executor.setNextEntryBytes(MemoryLog.heapBytesOf(entry.data()));
+    ApplyResult result = executor.execute(command, header.principal(), entry.index(), entry.term());
     publishApplied(entry.index(), entry.term());
     boolean success = fits && !(result instanceof ApplyResult.Refused);
     long endNanos = listener.nanos();
-    AppliedEntry executed = new AppliedEntry(header.request(), entry.data(), result, success);
+    AppliedEntry executed = new AppliedEntry(header.requestField(), entry.data(), result, success);
     if (proposal != null) {
-      listener.answered(executed, proposal, times, endNanos);
+      listener.localProposalApplied(executed, proposal, times, endNanos);
     }
     if (!fits && !(result instanceof ApplyResult.Refused)) {
       reportOverQuota(cost, proposal);
@@ -214,7 +214,7 @@ public final class Applier {
 
   /// Handles an entry that was executed although it exceeded the quota: raises NOSPACE, then
   /// returns that error to the client (KV-122).
-  private void reportOverQuota(long cost, LocalProposals.@Nullable Taken proposal) {
+  private void reportOverQuota(long cost, LocalProposals.@Nullable PendingProposal proposal) {
     space.refuse(
         cost,
         () -> {
@@ -254,7 +254,7 @@ public final class Applier {
   }
 
   /// Finishes the configuration change for which [#apply] returned a future.
-  void finish(ConfState confState) {
+  void finishConfChange(ConfState confState) {
     guard.check();
     PendingConfChange pending = pendingConfChange;
     if (pending == null) {
@@ -264,7 +264,7 @@ public final class Applier {
     Entry entry = pending.entry();
     ApplyResult result = executor.finishConfChange(confState, entry.index(), entry.term());
     publishApplied(entry.index(), entry.term());
-    LocalProposals.Taken proposal = proposals.take(pending.change().id());
+    LocalProposals.PendingProposal proposal = proposals.take(pending.change().id());
     if (proposal != null) {
       confChangeCompletions.add(() -> proposal.done(result));
     }
@@ -273,7 +273,7 @@ public final class Applier {
   /// Completes the proposals of configuration changes. Call it after Raft was notified that the
   /// current task is applied, because until then Raft would drop the client's next change
   /// (CLUS-63).
-  void acknowledged() {
+  void completeConfChangeProposals() {
     confChangeCompletions.forEach(Runnable::run);
     confChangeCompletions.clear();
   }

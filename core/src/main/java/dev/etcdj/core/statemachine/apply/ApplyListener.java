@@ -15,9 +15,9 @@ public interface ApplyListener {
         public void applied(AppliedEntry entry, long nanos) {}
 
         @Override
-        public void answered(
+        public void localProposalApplied(
             AppliedEntry entry,
-            LocalProposals.Taken proposal,
+            LocalProposals.PendingProposal proposal,
             EntryTimes times,
             long appliedNanos) {}
       };
@@ -33,6 +33,9 @@ public interface ApplyListener {
   ///
   /// @param times the timestamps of the batch in which the entry was committed
   /// @param appliedNanos the time at which the entry's writes became visible
-  void answered(
-      AppliedEntry entry, LocalProposals.Taken proposal, EntryTimes times, long appliedNanos);
+  void localProposalApplied(
+      AppliedEntry entry,
+      LocalProposals.PendingProposal proposal,
+      EntryTimes times,
+      long appliedNanos);
 }

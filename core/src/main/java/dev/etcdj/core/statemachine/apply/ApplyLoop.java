@@ -126,7 +126,7 @@ public final class ApplyLoop implements Agent {
   }
 
   @Override
-  public boolean isNextTurnLong() {
+  public boolean isNextIterationLong() {
     return needsOwnThread;
   }
 
@@ -173,7 +173,7 @@ public final class ApplyLoop implements Agent {
         return false;
       }
       pendingConfChange = null;
-      applier.finish(waiting.join());
+      applier.finishConfChange(waiting.join());
       if (current instanceof ApplyTask.Entries task) {
         entryListener.accept(task.entries().get(next));
       }
@@ -249,7 +249,7 @@ public final class ApplyLoop implements Agent {
       installAborted = true;
       return;
     }
-    applier.installed(task.snapshot());
+    applier.snapshotInstalled(task.snapshot());
     installing = false;
     notifyListeners();
     finishTask(task.done());
@@ -259,7 +259,7 @@ public final class ApplyLoop implements Agent {
     current = null;
     next = 0;
     done.run();
-    applier.acknowledged();
+    applier.completeConfChangeProposals();
   }
 
   private void notifyListeners() {

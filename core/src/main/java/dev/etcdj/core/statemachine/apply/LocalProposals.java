@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
 public interface LocalProposals {
   /// Removes and returns the proposal with this request ID, or returns null if there is none. The
   /// caller must complete the proposal.
-  @Nullable Taken take(long id);
+  @Nullable PendingProposal take(long id);
 
   /// Called when a snapshot was installed. It may cover the entries of waiting proposals, which
   /// this member then never applies.
@@ -19,7 +19,7 @@ public interface LocalProposals {
   void applied(long nanos);
 
   /// A proposal that waits for its result.
-  interface Taken {
+  interface PendingProposal {
     /// Returns the command that `entryData` encodes if the proposal already has it, which saves
     /// decoding. Otherwise returns null.
     @Nullable Command commandOf(byte[] entryData);
@@ -28,7 +28,7 @@ public interface LocalProposals {
     long proposedNanos();
 
     /// The callback that receives the result. Listeners use it to find the client's call.
-    Object caller();
+    Object callback();
 
     /// Completes the proposal with `result`.
     void done(ApplyResult result);

@@ -59,7 +59,7 @@ public final class AuthState {
 
   /// Returns the principal that this member uses for its own proposals: root, if authentication is
   /// enabled (AUTH-45).
-  public AuthInfo member() {
+  public AuthInfo memberPrincipal() {
     return enabled ? new AuthInfo(ROOT, revision) : AuthInfo.NONE;
   }
 
@@ -79,7 +79,7 @@ public final class AuthState {
       case Permission.RootOrUser user ->
           principal.user().equals(user.name()) ? null : checkRoot(principal);
       case Permission.RootOrHolder holder ->
-          holds(principal.user(), holder.role()) ? null : checkRoot(principal);
+          hasRole(principal.user(), holder.role()) ? null : checkRoot(principal);
       case Permission.Read read -> checkKeys(principal, read.key(), read.end(), false);
       case Permission.Write write -> checkKeys(principal, write.key(), write.end(), true);
       case Permission.ReadLease lease -> checkLease(principal, lease.id(), leases, false);
@@ -114,7 +114,7 @@ public final class AuthState {
   }
 
   /// Whether the user exists and has the role.
-  public boolean holds(String user, String role) {
+  public boolean hasRole(String user, String role) {
     User found = users.get(user);
     return found != null && found.getRolesList().contains(role);
   }
@@ -131,7 +131,7 @@ public final class AuthState {
     UserRights granted = rightsOf(principal.user());
     boolean allowed =
         granted != null
-            && (granted.root() || (write ? granted.write() : granted.read()).cover(key, end));
+            && (granted.root() || (write ? granted.write() : granted.read()).covers(key, end));
     return allowed ? null : RpcError.PERMISSION_DENIED;
   }
 

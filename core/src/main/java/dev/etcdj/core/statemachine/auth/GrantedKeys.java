@@ -59,7 +59,7 @@ final class GrantedKeys {
 
   /// Whether the grants cover the range from `key` to `rangeEnd`, or only `key` if `rangeEnd` is
   /// empty.
-  boolean cover(ByteString key, ByteString rangeEnd) {
+  boolean covers(ByteString key, ByteString rangeEnd) {
     Interval interval = floorInterval(key);
     if (interval == null) {
       return false;

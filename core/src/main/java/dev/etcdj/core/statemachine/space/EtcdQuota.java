@@ -53,7 +53,7 @@ public final class EtcdQuota {
   /// Logs a warning when the data would exceed the quota in etcd, because an etcd member may be in
   /// the cluster or join it at any time. It warns again only after the estimate has fallen below
   /// 80% of the quota.
-  synchronized void look() {
+  synchronized void poll() {
     String shortage = warned ? null : shortage();
     if (shortage != null) {
       warned = true;

@@ -80,12 +80,12 @@ public final class IndexSpace {
   }
 
   /// Records a voter's share. It is [Long#MAX_VALUE] for an etcd member, which has no such limit.
-  public void answered(long member, long voterShareBytes) {
+  public void recordShare(long member, long voterShareBytes) {
     voters.put(member, new Voter(voterShareBytes, 0));
   }
 
   /// Records that a voter did not report its share.
-  public void missed(long member) {
+  public void recordMissedReport(long member) {
     voters.merge(
         member,
         new Voter(UNKNOWN, 1),
@@ -141,7 +141,7 @@ public final class IndexSpace {
   }
 
   /// Logs when a shortage begins or ends, and drops the shares of removed members.
-  synchronized void look() {
+  synchronized void poll() {
     voters.keySet().removeIf(id -> membership.member(id) == null);
     boolean before = hadShortage;
     hadShortage = usedBytes() >= shareBytes;

@@ -39,7 +39,7 @@ public final class StoreSpace {
   private final NoSpaceAlarm alarm;
   private final Runnable wakeApply;
 
-  /// Whether the store or the WAL was out of space at the last [#look].
+  /// Whether the store or the WAL was out of space at the last [#poll].
   @GuardedBy("this")
   private boolean hadShortage;
 
@@ -49,7 +49,7 @@ public final class StoreSpace {
     @Nullable String shortage();
 
     /// Triggers a background check of whether space has become available.
-    default void lookAgain() {}
+    default void recheck() {}
   }
 
   /// Set by the apply loop when it pauses, and cleared by the thread that wakes it.
@@ -132,19 +132,19 @@ public final class StoreSpace {
         || state.alarms().isActive(state.membership().self(), AlarmType.NOSPACE)) {
       sendError.run();
     } else {
-      index.look(); // Logs a full index before the alarm is raised.
+      index.poll(); // Logs a full index before the alarm is raised.
       alarm.raise(sendError);
     }
   }
 
-  /// Whether the apply loop can apply another entry. If it cannot, [#look] wakes it later.
+  /// Whether the apply loop can apply another entry. If it cannot, [#poll] wakes it later.
   ///
   /// While the store cannot commit for lack of space, write batches accumulate in memory. When no
   /// more fit, the apply loop pauses instead of blocking inside the backend, so that it can still
   /// be stopped and its thread can still do Raft's work. It also pauses while
   /// [IndexSpace#awaitsShares] is true.
   public boolean mayApply() {
-    boolean allowed = storeTakesMore();
+    boolean allowed = hasApplyCapacity();
     if (!allowed) {
       applyPaused = true;
     }
@@ -152,7 +152,7 @@ public final class StoreSpace {
   }
 
   /// Like [#mayApply], but does not record a pause. For callers other than the apply loop.
-  public boolean storeTakesMore() {
+  public boolean hasApplyCapacity() {
     return (!isStoreStuck() || state.backend().hasRoom()) && !index.awaitsShares();
   }
 
@@ -208,9 +208,9 @@ public final class StoreSpace {
   /// Checks whether a disk or the store has become full or has space again, and logs each change
   /// once. It is called when the backend reports a change, and also periodically, so that it can
   /// wake a paused apply loop.
-  public synchronized void look() {
-    index.look();
-    etcdQuota.look();
+  public synchronized void poll() {
+    index.poll();
+    etcdQuota.poll();
     String found = shortage();
     boolean before = hadShortage;
     hadShortage = found != null;
@@ -221,8 +221,8 @@ public final class StoreSpace {
     } else if (before && !hadShortage) {
       LOG.info("there is room on disk again, all requests are served");
     }
-    logDisk.lookAgain();
-    if (applyPaused && storeTakesMore()) {
+    logDisk.recheck();
+    if (applyPaused && hasApplyCapacity()) {
       applyPaused = false;
       wakeApply.run();
     }

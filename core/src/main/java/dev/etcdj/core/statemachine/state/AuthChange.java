@@ -74,7 +74,7 @@ final class AuthChange {
     return changedRoles;
   }
 
-  void tell(AuthListener listener) {
+  void notifyListener(AuthListener listener) {
     if (loggedIn != null && !loggedIn.token().isEmpty()) {
       listener.loggedIn(loggedIn.user(), loggedIn.token());
     } else if (loggedOut != null) {

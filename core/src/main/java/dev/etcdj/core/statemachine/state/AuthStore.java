@@ -85,7 +85,7 @@ public final class AuthStore implements StatePart {
       write(current, after, change, batch);
       current = after;
     }
-    change.tell(listener);
+    change.notifyListener(listener);
     return result;
   }
 

@@ -93,7 +93,7 @@ public final class ClusterMembership implements Membership, StatePart {
         directory.memberRemoved(id);
       }
     }
-    records.members.forEach((id, member) -> directory.memberAt(id, member.peerUrls()));
+    records.members.forEach((id, member) -> directory.memberAddedOrUpdated(id, member.peerUrls()));
   }
 
   /// Returns the members that are stored in `view`, in ascending order of ID.
@@ -265,7 +265,7 @@ public final class ClusterMembership implements Membership, StatePart {
   /// Called on the apply loop after Raft has applied the change that [#apply] returned. A removed
   /// member is disconnected only at this point, because Raft's earlier messages to it report that
   /// its removal is committed.
-  void inForce(ConfChange effective) {
+  void confChangeApplied(ConfChange effective) {
     for (ConfChange.Single single : effective.changes()) {
       if (single.kind() == ConfChange.Kind.REMOVE_NODE && single.nodeId() != 0) {
         directory.memberRemoved(single.nodeId());
@@ -363,7 +363,7 @@ public final class ClusterMembership implements Membership, StatePart {
     NavigableMap<Long, Member> members = copyOf(records.members);
     members.put(member.id(), member);
     replace(new Records(members, records.removed, records.clusterVersion));
-    directory.memberAt(member.id(), member.peerUrls());
+    directory.memberAddedOrUpdated(member.id(), member.peerUrls());
   }
 
   private void remove(long id, WriteBatch batch) {

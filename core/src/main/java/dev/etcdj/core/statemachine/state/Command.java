@@ -59,5 +59,5 @@ public sealed interface Command {
 
   /// A malformed request, which every member refuses with the same error. A request that passed
   /// validation never decodes to this.
-  record Invalid(EtcdException why) implements Command {}
+  record Invalid(EtcdException cause) implements Command {}
 }

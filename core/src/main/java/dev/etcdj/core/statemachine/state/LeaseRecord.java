@@ -44,7 +44,7 @@ public final class LeaseRecord {
   }
 
   /// Records that the lease was granted at or before `index`. Runs on the apply loop.
-  public void grantedBy(long index) {
+  public void setGrantIndex(long index) {
     grantIndex = index;
   }
 
@@ -73,7 +73,7 @@ public final class LeaseRecord {
   }
 
   /// Returns the remaining TTL of the last checkpoint, or the full TTL if there is no checkpoint.
-  public long inheritedSeconds() {
+  public long remainingOrFullTtlSeconds() {
     long remaining = remainingTtlSeconds;
     return remaining > 0 ? remaining : ttlSeconds;
   }

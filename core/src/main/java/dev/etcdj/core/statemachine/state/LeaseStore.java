@@ -86,7 +86,7 @@ public final class LeaseStore implements LeaseAttachments, LeaseKeys, StatePart 
           return true;
         });
     long index = Meta.consistentIndex(view);
-    loaded.values().forEach(lease -> lease.grantedBy(index));
+    loaded.values().forEach(lease -> lease.setGrantIndex(index));
     synchronized (this) {
       leases.clear();
       leases.putAll(loaded);
@@ -227,7 +227,7 @@ public final class LeaseStore implements LeaseAttachments, LeaseKeys, StatePart 
   ///
   /// @param keys the number of attached keys
   /// @param commonPrefix the longest common prefix of those keys
-  public record Holding(long ttlSeconds, long keys, ByteString commonPrefix) {}
+  public record KeySummary(long ttlSeconds, long keys, ByteString commonPrefix) {}
 
   /// Returns the IDs of the `limit` leases with the most keys, the largest first. It scans all
   /// leases without holding the lock.
@@ -240,12 +240,12 @@ public final class LeaseStore implements LeaseAttachments, LeaseKeys, StatePart 
   }
 
   /// Returns the summary of a lease, or null if the lease does not exist or has no keys.
-  public synchronized @Nullable Holding holding(long id) {
+  public synchronized @Nullable KeySummary keySummary(long id) {
     LeaseRecord lease = leases.get(id);
     long keys = attached.countOf(id);
     return lease == null || keys == 0
         ? null
-        : new Holding(lease.ttlSeconds(), keys, attached.commonPrefixOf(id));
+        : new KeySummary(lease.ttlSeconds(), keys, attached.commonPrefixOf(id));
   }
 
   /// Returns all leases, in no particular order.

@@ -49,7 +49,7 @@ public final class EntryDecoder {
       }
     }
     // The legacy top-level ID field takes precedence over the ID in the header.
-    return new EntryHeader(requestField, id == 0 ? header.requestId() : id, header.who());
+    return new EntryHeader(requestField, id == 0 ? header.requestId() : id, header.principal());
   }
 
   private static EntryHeader readHeader(CodedInputStream in) throws IOException {

@@ -38,7 +38,7 @@ public final class KeyRanges {
   }
 
   /// Whether `key` lies in one of the ranges.
-  public boolean contain(ByteString key) {
+  public boolean contains(ByteString key) {
     if (endByStart.isEmpty()) {
       return false;
     }

@@ -11,12 +11,12 @@ class ByteCountTest {
   @Test
   void refusesWhatDoesNotFitAndForgetsIt() {
     ByteCount count = new ByteCount(100);
-    assertTrue(count.take(60));
-    assertFalse(count.take(41));
-    assertTrue(count.take(40));
-    count.giveBack(100);
-    assertTrue(count.take(1_000), "alone");
-    assertFalse(count.take(1));
+    assertTrue(count.tryAcquire(60));
+    assertFalse(count.tryAcquire(41));
+    assertTrue(count.tryAcquire(40));
+    count.release(100);
+    assertTrue(count.tryAcquire(1_000), "alone");
+    assertFalse(count.tryAcquire(1));
     assertEquals(1_000, count.held());
   }
 }

@@ -113,7 +113,7 @@ class LeaderLossTest {
     for (int alarm = 0; alarm < 1_100; alarm++) {
       assertEquals(alarm < 2, forgetsLeaderThatReturns(node), "alarm " + alarm);
     }
-    for (int beat = 0; beat <= 2 * LeaderLoss.FORGET_TIMEOUTS; beat++) {
+    for (int beat = 0; beat <= 2 * LeaderLoss.FALSE_ALARM_RESET_TIMEOUTS; beat++) {
       node.tick(5);
       beat(node, 3);
     }

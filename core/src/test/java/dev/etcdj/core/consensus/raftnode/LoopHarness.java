@@ -207,7 +207,7 @@ final class LoopHarness {
     }
 
     @Override
-    public void handedOver(RaftView now, TransferReason reason) {
+    public void leadershipTransferred(RaftView now, TransferReason reason) {
       handOvers.add(reason);
     }
 

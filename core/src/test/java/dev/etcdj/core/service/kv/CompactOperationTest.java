@@ -27,7 +27,7 @@ class CompactOperationTest {
         new RecordingCall<>(
             this, CompactionRequest.newBuilder().setPhysical(true).build(), new ArrayList<>());
     new KvOperations.Compact(fixture.machine.state, fixture.headers)
-        .answer(call, new ApplyResult.Compacted(1, null, done));
+        .respond(call, new ApplyResult.Compacted(1, null, done));
     assertEquals(List.of(), call.errors);
     fixture.machine.kv.close();
     assertEquals(List.of(RpcError.LEADER_CHANGED.text()), call.errors);

@@ -234,7 +234,7 @@ class ValidationTest {
                     range ->
                         KeyRanges.compare(range[0], key) <= 0
                             && KeyRanges.compare(key, range[1]) < 0);
-        assertEquals(expected, ranges.contain(key), "seed " + seed);
+        assertEquals(expected, ranges.contains(key), "seed " + seed);
       }
     }
   }

@@ -186,7 +186,7 @@ class KeepAliveHandlerTest {
     fixture.machine.membership.members().stream()
         .filter(member -> member.id() != fixture.machine.membership.self())
         .forEach(leader -> fixture.raft.follow(leader.id(), 2));
-    List<PeerCalls.Answer> forwarded = new ArrayList<>();
+    List<PeerCalls.ResponseCallback> forwarded = new ArrayList<>();
     fixture.leader = (_, _, _, _, answer) -> forwarded.add(answer);
     keepAlive(LIVE);
     fixture.machine.advance(Machine.SECOND * 6 / 10);

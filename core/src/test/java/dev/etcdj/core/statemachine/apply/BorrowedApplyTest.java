@@ -47,12 +47,12 @@ class BorrowedApplyTest {
     long index = machine.applier.appliedIndex() + 1;
     Bytes data = Bytes.wrap(request.build().toByteArray());
     Entry entry = new Entry(machine.applier.appliedTerm(), index, EntryType.NORMAL, data);
-    assertFalse(machine.loop.isNextTurnLong());
+    assertFalse(machine.loop.isNextIterationLong());
     assertTrue(
         machine.loop.offer(new ApplyTask.Entries(List.of(entry), EntryTimes.UNKNOWN, () -> {})));
     assertTrue(machine.loop.doShortWork());
     boolean applied = machine.applier.appliedIndex() == index;
-    assertEquals(!applied, machine.loop.isNextTurnLong());
+    assertEquals(!applied, machine.loop.isNextIterationLong());
     machine.loop.doWork();
     assertEquals(index, machine.applier.appliedIndex());
     return applied;

@@ -114,7 +114,7 @@ class StoreSpaceTest {
   @Test
   void aFullStoreIsSaidOnceAndRefusesWhatAddsData() {
     assertTrue(space.allows(1));
-    space.look();
+    space.poll();
     assertNull(space.shortage());
     fill();
     // Before anybody looked: no request is taken only to time out.
@@ -123,8 +123,8 @@ class StoreSpaceTest {
     // What is committed is executed and answered all the same.
     assertInstanceOf(ApplyResult.Executed.class, answers.getLast());
 
-    space.look();
-    space.look();
+    space.poll();
+    space.poll();
     machine.run();
     assertEquals(1, log.list.size(), log.list.toString());
     String line = log.list.getFirst().getKeyValuePairs().toString();
@@ -145,12 +145,12 @@ class StoreSpaceTest {
     assertFalse(space.allows(1));
     assertTrue(space.allows(0));
     assertTrue(space.mayApply(), "the store has room");
-    space.look();
-    space.look();
+    space.poll();
+    space.poll();
     assertEquals(1, log.list.size(), log.list.toString());
     assertEquals("the WAL has no room: the disk of /wal is full", space.shortage());
     machine.logShortage = null;
-    space.look();
+    space.poll();
     assertTrue(space.allows(1));
     assertNull(space.shortage());
   }
@@ -182,13 +182,13 @@ class StoreSpaceTest {
   @Test
   void withRoomAgainItGoesOn() {
     fill();
-    space.look();
+    space.poll();
     machine.run();
     capacityBytes.set(Long.MAX_VALUE);
     commit();
     assertFalse(space.isFull());
     assertTrue(space.allows(1));
-    space.look();
+    space.poll();
     assertNull(space.shortage());
     assertEquals(2, log.list.size());
   }
@@ -224,11 +224,11 @@ class StoreSpaceTest {
     int applied = answers.size();
     assertTrue(applied < 10 * BATCH, "applied " + applied);
 
-    space.look();
+    space.poll();
     capacityBytes.set(Long.MAX_VALUE);
     commit();
     int wakes = applyWakes.get();
-    space.look();
+    space.poll();
     assertTrue(applyWakes.get() > wakes, "apply is told to look again");
     while (answers.size() < 1 + 10 * BATCH) {
       machine.run();

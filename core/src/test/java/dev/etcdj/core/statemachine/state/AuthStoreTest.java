@@ -27,7 +27,7 @@ class AuthStoreTest {
   private static final AuthInfo ROOT = new AuthInfo("root", 1);
 
   private final Machine machine = new Machine().bootstrap();
-  private final Executor executor = new Executor(machine.state);
+  private final CommandExecutor executor = new CommandExecutor(machine.state);
   private final List<String> told = new ArrayList<>();
   private long index = 100;
 

@@ -84,7 +84,7 @@ class EntryCodecTest {
     byte[] anonymous =
         EntryEncoder.encode(
             InternalRaftRequest.PUT_FIELD_NUMBER, PUT.toByteArray(), 42, AuthInfo.NONE);
-    assertSame(AuthInfo.NONE, EntryDecoder.header(anonymous).who());
+    assertSame(AuthInfo.NONE, EntryDecoder.header(anonymous).principal());
   }
 
   /// Members of old wrote the id outside the header.

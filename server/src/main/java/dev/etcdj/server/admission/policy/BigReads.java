@@ -191,7 +191,7 @@ public final class BigReads {
       try {
         if (!closed) {
           if (call instanceof UnaryLifecycle<?> lifecycle) {
-            lifecycle.record().admitted();
+            lifecycle.record().capacityGranted();
           }
           respond();
         }
@@ -200,7 +200,7 @@ public final class BigReads {
         call.failed(e);
       } catch (RuntimeException e) {
         reservation.release();
-        call.loop().enqueue(() -> CallErrors.thrown(call, "big read", e));
+        call.loop().enqueue(() -> CallErrors.failCall(call, "big read", e));
       } finally {
         finished(this);
         startNext();
@@ -294,7 +294,7 @@ public final class BigReads {
       Runnable send =
           () -> {
             try {
-              spool.send(pages, hold, response -> call.replyHere(response, true));
+              spool.send(pages, hold, response -> call.replyFromWorker(response, true));
             } finally {
               leave();
             }
@@ -314,7 +314,7 @@ public final class BigReads {
                 .formatted(bytes, limits.maxResponseBytes()));
       }
       if (reserve(bytes)) {
-        call.replyHere(response, false);
+        call.replyFromWorker(response, false);
       }
     }
 

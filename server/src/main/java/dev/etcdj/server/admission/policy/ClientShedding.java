@@ -55,7 +55,7 @@ record ClientShedding(ServingState health) {
 
   /// A keepalive needs nothing of this member's disk.
   private static boolean mayRefuse(Operation<?> operation) {
-    return !(operation instanceof StreamOperation<?> stream && !stream.needsEntries())
+    return !(operation instanceof StreamOperation<?> stream && !stream.dependsOnApply())
         && OPERATOR_METHODS.stream().noneMatch(operation.name()::startsWith);
   }
 }

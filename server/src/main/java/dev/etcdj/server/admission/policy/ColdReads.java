@@ -101,7 +101,7 @@ public final class ColdReads {
         read.then.accept(outcome.get());
       }
     } catch (RuntimeException e) {
-      CallErrors.thrown(read.call, "read", e);
+      CallErrors.failCall(read.call, "read", e);
     } finally {
       synchronized (this) {
         running--;

@@ -117,7 +117,7 @@ public final class ReadScheduler {
     try {
       return read.inPages(principal, sortBytes);
     } catch (ReadTooLargeException e) {
-      throw RefusalReason.exceeds(
+      throw RefusalReason.sizeLimitExceeded(
           "the read", "read", sortBytes + " bytes", "set a limit, or read in key order");
     }
   }

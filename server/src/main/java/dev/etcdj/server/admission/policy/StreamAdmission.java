@@ -160,7 +160,7 @@ final class StreamAdmission extends CallAdmission<StreamLifecycle<?>>
   @Override
   public void endIfMemberSheds() {
     if (control.shedding.refuses(call.operation())) {
-      call.move(CallErrors.stopped());
+      call.endForFailover(CallErrors.stopped());
     }
   }
 }

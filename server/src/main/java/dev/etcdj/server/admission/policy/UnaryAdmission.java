@@ -262,7 +262,7 @@ final class UnaryAdmission<Q extends MessageLite> extends CallAdmission<UnaryLif
   /// next. So the call is queued, because running it at once would nest without bound.
   @Override
   public void granted() {
-    call.record().admitted();
+    call.record().capacityGranted();
     call.loop().enqueue(this::useGrant);
   }
 
@@ -285,7 +285,7 @@ final class UnaryAdmission<Q extends MessageLite> extends CallAdmission<UnaryLif
         }
       }
     } catch (RuntimeException e) {
-      CallErrors.thrown(call, call.method(), e);
+      CallErrors.failCall(call, call.method(), e);
     }
   }
 

@@ -64,7 +64,7 @@ final class WriteSizes {
     long added = KvStore.deletionHeapBytes(1, put.getKey().size());
     if (leases.deletionHeapBytes(put.getLease()) + added > limits.leaseKeyBytes()
         && leases.leaseOf(put.getKey()) != put.getLease()) {
-      throw RefusalReason.exceeds(
+      throw RefusalReason.sizeLimitExceeded(
           "deleting the keys of this lease",
           "lease_keys",
           limits.leaseKeyBytes() + " bytes",
@@ -79,7 +79,7 @@ final class WriteSizes {
 
   private void checkRevision(long bytes) {
     if (bytes > 0 && bytes > revisionLimit()) {
-      throw RefusalReason.exceeds(
+      throw RefusalReason.sizeLimitExceeded(
           "applying the request",
           "revision",
           revisionLimit() + " bytes",
@@ -151,7 +151,7 @@ final class WriteSizes {
     }
     // Names are held as bytes and as text.
     if (items * ITEM_BYTES + 2 * bytes > limits.metadataBytes()) {
-      throw RefusalReason.exceeds(
+      throw RefusalReason.sizeLimitExceeded(
           "the size of users, roles and alarms",
           "metadata",
           limits.metadataBytes() + " bytes",

@@ -90,7 +90,7 @@ public final class Gateway {
     GatewayRoutes.table()
         .forEach(
             (path, name) -> {
-              Operation<?> operation = services.operations().named(name);
+              Operation<?> operation = services.operations().find(name);
               if (operation != null) {
                 table.put(path, GatewayMethod.of(operation, maxMessageBytes));
               }

@@ -30,7 +30,7 @@ record GatewayMethod<Q extends MessageLite>(
 
   static <Q extends MessageLite> GatewayMethod<Q> of(Operation<Q> operation, int maxBytes) {
     // All messages of the API are generated with their descriptors.
-    Message example = (Message) operation.example();
+    Message example = (Message) operation.requestPrototype();
     String name = operation.name();
     int dot = name.indexOf('.');
     int slash = name.indexOf('/');
@@ -61,7 +61,7 @@ record GatewayMethod<Q extends MessageLite>(
 
   /// As [#request]; an empty body is an empty request.
   Q requestOrEmpty(byte @Nullable [] json) {
-    return json == null ? operation.example() : request(json);
+    return json == null ? operation.requestPrototype() : request(json);
   }
 
   /// The request that `json` says.

@@ -31,7 +31,7 @@ final class GrpcMethod {
             new GrpcUnaryCall<>(services.pipeline(), operation, stream, metadata).begin();
     return ServerMethodDefinition.create(
         MethodDescriptors.of(
-            MethodType.UNARY, operation.name(), operation.example(), maxFields(services)),
+            MethodType.UNARY, operation.name(), operation.requestPrototype(), maxFields(services)),
         handler);
   }
 
@@ -44,7 +44,8 @@ final class GrpcMethod {
         (stream, metadata) ->
             new GrpcStreamCall<>(services.pipeline(), operation, stream, metadata, meter).begin();
     return ServerMethodDefinition.create(
-        MethodDescriptors.of(type, operation.name(), operation.example(), maxFields(services)),
+        MethodDescriptors.of(
+            type, operation.name(), operation.requestPrototype(), maxFields(services)),
         handler);
   }
 

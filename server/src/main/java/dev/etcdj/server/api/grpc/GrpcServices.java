@@ -38,7 +38,7 @@ public final class GrpcServices {
     this.services = services;
     this.libraryCalls = new LibraryCalls(services.admission());
     Map<String, List<Operation<?>>> byService = new LinkedHashMap<>();
-    for (Operation<?> operation : services.operations().served()) {
+    for (Operation<?> operation : services.operations().all()) {
       String service = operation.name().substring(0, operation.name().indexOf('/'));
       byService.computeIfAbsent(service, _ -> new ArrayList<>()).add(operation);
     }

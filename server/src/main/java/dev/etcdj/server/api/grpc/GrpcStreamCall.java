@@ -122,7 +122,7 @@ final class GrpcStreamCall<Q extends MessageLite> extends GrpcOrigin<Q> implemen
   ///
   /// @return whether there may be more
   private static boolean pack(PackedMessages packed, StreamLifecycle.Messages source) {
-    while (source.mayFollow()) {
+    while (source.allowsBatching()) {
       WireMessage message = source.poll();
       if (message == null) {
         return false;

@@ -10,6 +10,6 @@ import io.grpc.protobuf.ProtoFileDescriptorSupplier;
 record ServiceSchema(Operation<?> operation) implements ProtoFileDescriptorSupplier {
   @Override
   public FileDescriptor getFileDescriptor() {
-    return ((Message) operation.example()).getDescriptorForType().getFile();
+    return ((Message) operation.requestPrototype()).getDescriptorForType().getFile();
   }
 }

@@ -52,7 +52,7 @@ final class JwtTokens implements TokenProvider {
   }
 
   @Override
-  public long madeAt(String token) {
+  public long creationIndex(String token) {
     return 0;
   }
 

@@ -78,7 +78,7 @@ public final class Services {
     this.operations =
         new Operations(
             Stream.of(
-                    core.operations().served(),
+                    core.operations().all(),
                     cluster(machine, admin.changes()),
                     maintenance(node, admin),
                     backup.all(),

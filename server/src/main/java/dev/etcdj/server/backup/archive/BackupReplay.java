@@ -3,7 +3,7 @@ package dev.etcdj.server.backup.archive;
 import dev.etcdj.core.membership.PeerDirectory;
 import dev.etcdj.core.statemachine.state.AlarmStore;
 import dev.etcdj.core.statemachine.state.ClusterMembership;
-import dev.etcdj.core.statemachine.state.Executor;
+import dev.etcdj.core.statemachine.state.CommandExecutor;
 import dev.etcdj.core.statemachine.state.LeaseStore;
 import dev.etcdj.core.statemachine.state.ReplicatedState;
 import dev.etcdj.core.statemachine.wire.EntryDecoder;
@@ -18,14 +18,15 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 
-/// Applies entries to a store that holds a snapshot, with the decoder and the [Executor] of a
+/// Applies entries to a store that holds a snapshot, with the decoder and the [CommandExecutor] of
+// a
 /// member. It skips configuration changes, because a restored cluster has its own members.
 public final class BackupReplay implements AutoCloseable {
   private static final int COMPACTION_BATCH = 1_000;
 
   private final Backend backend;
   private final ReplicatedState state;
-  private final Executor executor;
+  private final CommandExecutor executor;
   private final Runnable driveBackend;
 
   /// @param backend holds `snapshot`
@@ -59,7 +60,7 @@ public final class BackupReplay implements AutoCloseable {
             new AlarmStore(),
             new ClusterMembership(0, 0, Integer.MAX_VALUE, new NoPeers()),
             () -> KvStore.open(backend, leases, events, options));
-    this.executor = new Executor(state);
+    this.executor = new CommandExecutor(state);
     executor.resume(snapshot.point().index());
   }
 
@@ -74,7 +75,7 @@ public final class BackupReplay implements AutoCloseable {
       var _ =
           executor.execute(
               EntryDecoder.command(data),
-              EntryDecoder.header(data).who(),
+              EntryDecoder.header(data).principal(),
               entry.index(),
               entry.term());
     } else {
@@ -120,7 +121,7 @@ public final class BackupReplay implements AutoCloseable {
 
   private static final class NoPeers implements PeerDirectory {
     @Override
-    public void memberAt(long id, List<String> peerUrls) {}
+    public void memberAddedOrUpdated(long id, List<String> peerUrls) {}
 
     @Override
     public void memberRemoved(long id) {}

@@ -138,7 +138,7 @@ public final class ClusterWatchBacklog {
       byte[] request,
       Function<ByteBuffer, List<Backlog>> decoder,
       BiConsumer<Long, List<Backlog>> received,
-      PeerCalls.Answer response) {
+      PeerCalls.ResponseCallback response) {
     ByteBuffer body = ByteBuffer.wrap(request);
     int status = 400;
     try {

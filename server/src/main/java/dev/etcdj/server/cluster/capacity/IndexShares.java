@@ -23,9 +23,9 @@ public record IndexShares(IndexSpace index, Membership membership, PeerStates pe
     for (Member member : membership.members()) {
       MemberState state = peers.current(member.id());
       if (state != null) {
-        index.answered(member.id(), state.indexShareBytes());
+        index.recordShare(member.id(), state.indexShareBytes());
       } else if (member.id() != membership.self()) {
-        index.missed(member.id());
+        index.recordMissedReport(member.id());
       }
     }
   }

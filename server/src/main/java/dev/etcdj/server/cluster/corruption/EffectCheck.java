@@ -8,7 +8,7 @@ import dev.etcdj.core.membership.MemberIds;
 import dev.etcdj.core.membership.Membership;
 import dev.etcdj.core.statemachine.apply.ApplyLoop;
 import dev.etcdj.core.statemachine.state.AlarmStore;
-import dev.etcdj.core.statemachine.state.EffectSums;
+import dev.etcdj.core.statemachine.state.WriteSetChecksums;
 import dev.etcdj.proto.check.OwnedBy;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -21,7 +21,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /// Has the leader compare, all the time, what entries changed on the other members with what they
-/// changed here ([EffectSums]). Nobody reads a store for it.
+/// changed here ([WriteSetChecksums]). Nobody reads a store for it.
 ///
 /// Four times a second the leader asks each member for its sums at a few indexes since the last at
 /// which both agreed. Where they differ it asks again between two of them, until it has the first
@@ -50,7 +50,7 @@ public final class EffectCheck {
   private static final long NOBODY = 0;
 
   private final ApplyLoop applyLoop;
-  private final EffectSums own;
+  private final WriteSetChecksums own;
   private final RaftHandle raft;
   private final Membership membership;
   private final AlarmStore alarms;
@@ -90,7 +90,7 @@ public final class EffectCheck {
   /// @param own sums of this member
   public EffectCheck(
       ApplyLoop applyLoop,
-      EffectSums own,
+      WriteSetChecksums own,
       RaftHandle raft,
       Membership membership,
       AlarmStore alarms,
@@ -139,7 +139,7 @@ public final class EffectCheck {
   }
 
   /// Tells another member the sums of this one. Any thread.
-  public void serve(byte[] request, PeerCalls.Answer answer) {
+  public void serve(byte[] request, PeerCalls.ResponseCallback answer) {
     long[] indexes = EffectMessage.indexes(request, membership.clusterId(), membership.self());
     if (indexes == null) {
       answer.done(400, new byte[0]);
@@ -159,9 +159,12 @@ public final class EffectCheck {
     for (Member member : others()) {
       Comparison comparison = comparisons.computeIfAbsent(member.id(), _ -> new Comparison());
       if (!comparison.asked
-          && comparison.agreed != own.last()
+          && comparison.agreed != own.lastIndex()
           && (comparison.failures == 0 || now - comparison.notBeforeNanos >= 0)) {
-        compare(member, comparison, new Slice(own.knownUpTo(comparison.agreed), own.last()));
+        compare(
+            member,
+            comparison,
+            new Slice(own.nearestRetainedIndex(comparison.agreed), own.lastIndex()));
       }
     }
   }
@@ -221,7 +224,7 @@ public final class EffectCheck {
     long step = Long.highestOneBit(Math.max(1, (slice.high() - slice.low()) / PARTS));
     List<Long> points = new ArrayList<>(List.of(slice.low()));
     for (long at = (slice.low() / step + 1) * step; at < slice.high(); at += step) {
-      if (own.knows(at)) {
+      if (own.hasSumAt(at)) {
         points.add(at);
       }
     }
@@ -234,7 +237,7 @@ public final class EffectCheck {
     long sum = 0;
     for (int at = 0; at + 1 < theirs.length; at += 2) {
       long index = theirs[at];
-      if (!own.knows(index)) {
+      if (!own.hasSumAt(index)) {
         continue;
       }
       long difference = own.sumAt(index) - theirs[at + 1];
@@ -260,7 +263,7 @@ public final class EffectCheck {
 
   /// What the entries of a slice did, by member; null for one that did not tell.
   private void vote(Slice slice) {
-    if (voting || !own.knows(slice.low()) || !own.knows(slice.high())) {
+    if (voting || !own.hasSumAt(slice.low()) || !own.hasSumAt(slice.high())) {
       return;
     }
     voting = true;

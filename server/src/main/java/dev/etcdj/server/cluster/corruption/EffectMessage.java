@@ -1,6 +1,6 @@
 package dev.etcdj.server.cluster.corruption;
 
-import dev.etcdj.core.statemachine.state.EffectSums;
+import dev.etcdj.core.statemachine.state.WriteSetChecksums;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
@@ -19,7 +19,7 @@ final class EffectMessage {
 
   static byte[] request(long cluster, long member, long[] indexes) {
     ByteBuffer out = ByteBuffer.allocate(Long.BYTES * (HEAD + indexes.length));
-    out.putLong(EffectSums.FORMAT).putLong(cluster).putLong(member);
+    out.putLong(WriteSetChecksums.FORMAT).putLong(cluster).putLong(member);
     out.asLongBuffer().put(indexes);
     return out.array();
   }
@@ -28,7 +28,10 @@ final class EffectMessage {
   /// have passed to another member, even of another cluster.
   static long @Nullable [] indexes(byte[] request, long cluster, long member) {
     long[] all = numbers(request);
-    if (all.length < HEAD || all[0] != EffectSums.FORMAT || all[1] != cluster || all[2] != member) {
+    if (all.length < HEAD
+        || all[0] != WriteSetChecksums.FORMAT
+        || all[1] != cluster
+        || all[2] != member) {
       return null;
     }
     return Arrays.copyOfRange(all, HEAD, all.length);
@@ -36,15 +39,15 @@ final class EffectMessage {
 
   /// Where this member's sums begin between two of the `indexes`, as after a snapshot, that place
   /// is told too. The entries up to the next index would not be compared otherwise.
-  static byte[] answer(long[] indexes, EffectSums sums) {
+  static byte[] answer(long[] indexes, WriteSetChecksums sums) {
     ByteBuffer out = ByteBuffer.allocate(2 * Long.BYTES * (indexes.length + 1));
-    long first = sums.knownUpTo(0);
+    long first = sums.nearestRetainedIndex(0);
     for (int at = 0; at < indexes.length; at++) {
       long index = indexes[at];
       if (at > 0 && indexes[at - 1] < first && first < index) {
         out.putLong(first).putLong(sums.sumAt(first));
       }
-      if (sums.knows(index)) {
+      if (sums.hasSumAt(index)) {
         out.putLong(index).putLong(sums.sumAt(index));
       }
     }

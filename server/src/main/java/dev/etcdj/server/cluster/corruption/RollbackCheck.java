@@ -244,7 +244,7 @@ public final class RollbackCheck {
   }
 
   /// Takes another member's report and answers with this one's.
-  public void serve(byte[] request, PeerCalls.Answer answer) {
+  public void serve(byte[] request, PeerCalls.ResponseCallback answer) {
     Report asked = Report.decode(request);
     boolean toAnybody =
         asked != null && asked.to() == ANYBODY && asked.clusterId() == membership.clusterId();

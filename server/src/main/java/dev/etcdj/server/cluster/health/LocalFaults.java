@@ -178,7 +178,7 @@ public final class LocalFaults {
     long wait = Math.max(ofSnapshot, Math.max(ofLog, ofStore));
     String shortage = space.localShortage();
     if (shortage != null) {
-      boolean blocked = wait >= stallNanos || !space.storeTakesMore();
+      boolean blocked = wait >= stallNanos || !space.hasApplyCapacity();
       return new Fault(blocked ? Fitness.BLOCKED : Fitness.FULL, true, shortage);
     }
     if (wait < stallNanos) {

@@ -307,7 +307,7 @@ public final class MemberHealth implements Connections, ServingState {
         ownKind());
   }
 
-  private void serve(byte[] request, PeerCalls.Answer answer) {
+  private void serve(byte[] request, PeerCalls.ResponseCallback answer) {
     calls.serve(
         request,
         3,
@@ -353,7 +353,7 @@ public final class MemberHealth implements Connections, ServingState {
     }
     settledIndex = committedIndex;
     committedIndex = raft.view().committed();
-    faults.space.look();
+    faults.space.poll();
     faults.sample();
     peers.forgetRemoved();
     Fitness before = verdict.fault().fitness();

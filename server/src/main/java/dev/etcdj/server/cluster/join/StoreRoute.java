@@ -120,7 +120,7 @@ public final class StoreRoute {
   }
 
   /// Handles one request. Never blocks.
-  private void serve(HttpCall call, StoreAccess access, PeerCalls.Answer answer) {
+  private void serve(HttpCall call, StoreAccess access, PeerCalls.ResponseCallback answer) {
     ByteBuffer request = ByteBuffer.wrap(call.body());
     if (request.remaining() < 2 * Long.BYTES) {
       refuse(answer, "error unmarshalling request");
@@ -153,13 +153,13 @@ public final class StoreRoute {
     }
   }
 
-  private static void refuse(PeerCalls.Answer answer, String why) {
+  private static void refuse(PeerCalls.ResponseCallback answer, String why) {
     answer.done(409, why.getBytes(StandardCharsets.UTF_8));
   }
 
   /// Proposes a request without effect first. Once it is applied, this member has applied all
   /// earlier entries, including any CORRUPT alarm for itself.
-  private void open(boolean packed, LongConsumer onCopied, PeerCalls.Answer answer) {
+  private void open(boolean packed, LongConsumer onCopied, PeerCalls.ResponseCallback answer) {
     var _ =
         proposer.propose(
             InternalRaftRequest.ALARM_FIELD_NUMBER,
@@ -179,7 +179,7 @@ public final class StoreRoute {
     return state.alarms().isActive(state.membership().self(), AlarmType.CORRUPT);
   }
 
-  private void copy(boolean packed, LongConsumer onCopied, PeerCalls.Answer answer) {
+  private void copy(boolean packed, LongConsumer onCopied, PeerCalls.ResponseCallback answer) {
     var _ =
         snapshots
             .take()
@@ -246,7 +246,7 @@ public final class StoreRoute {
     }
   }
 
-  private synchronized void read(long id, long offset, PeerCalls.Answer answer) {
+  private synchronized void read(long id, long offset, PeerCalls.ResponseCallback answer) {
     StoredCopy copy = copies.get(id);
     if (copy == null) {
       refuse(answer, "the copy is gone");

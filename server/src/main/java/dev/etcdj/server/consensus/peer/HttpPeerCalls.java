@@ -18,7 +18,7 @@ public record HttpPeerCalls(PeerClient client) implements PeerCalls {
 
   @Override
   public void post(
-      List<String> peerUrls, String path, byte[] body, long timeoutNanos, Answer answer) {
+      List<String> peerUrls, String path, byte[] body, long timeoutNanos, ResponseCallback answer) {
     client
         .call(
             peerUrls,

@@ -46,7 +46,7 @@ final class MigrationChecks {
   /// downgrade tests are the same from 3.5 to 3.7.
   private static StorageVersion neededVersion(Entry entry) throws IOException {
     byte[] data = entry.data().unsafeArray();
-    return switch (EntryDecoder.header(data).request()) {
+    return switch (EntryDecoder.header(data).requestField()) {
       case InternalRaftRequest.CLUSTER_VERSION_SET_FIELD_NUMBER ->
           StorageVersion.parse(InternalRaftRequest.parseFrom(data).getClusterVersionSet().getVer());
       case InternalRaftRequest.DOWNGRADE_VERSION_TEST_FIELD_NUMBER ->

@@ -5,7 +5,7 @@ import dev.etcdj.core.statemachine.space.IndexMemory;
 import dev.etcdj.core.statemachine.state.AlarmStore;
 import dev.etcdj.core.statemachine.state.ClusterMembership;
 import dev.etcdj.core.statemachine.state.Command;
-import dev.etcdj.core.statemachine.state.Executor;
+import dev.etcdj.core.statemachine.state.CommandExecutor;
 import dev.etcdj.core.statemachine.state.LeaseStore;
 import dev.etcdj.core.statemachine.state.ReplicatedState;
 import dev.etcdj.core.statemachine.wire.EntryDecoder;
@@ -96,7 +96,7 @@ record StoreRebuild(DataDir dir, long index, StorageVersion version, boolean dam
     }
     try {
       return EtcdDirectory.isV2(entry)
-          || EntryDecoder.header(entry.data().unsafeArray()).request()
+          || EntryDecoder.header(entry.data().unsafeArray()).requestField()
               == InternalRaftRequest.CLUSTER_VERSION_SET_FIELD_NUMBER;
     } catch (IOException e) {
       throw new IllegalArgumentException("entry " + entry.index() + " does not decode", e);
@@ -131,7 +131,7 @@ record StoreRebuild(DataDir dir, long index, StorageVersion version, boolean dam
             () -> KvStore.open(backend, leases, (_, _) -> {}, OPTIONS));
     DemandingCommit commit = new DemandingCommit(backend, () -> {});
     try (KvStore kv = state.kv()) {
-      Executor executor = new Executor(state);
+      CommandExecutor executor = new CommandExecutor(state);
       executor.resume(0);
       for (long applied = 0; applied < index; ) {
         Window window = new Window(applied, heapBytes / 8);
@@ -150,7 +150,7 @@ record StoreRebuild(DataDir dir, long index, StorageVersion version, boolean dam
     }
   }
 
-  private static void apply(Entry entry, Executor executor, ClusterMembership membership)
+  private static void apply(Entry entry, CommandExecutor executor, ClusterMembership membership)
       throws StartException, IOException {
     if (entry.type() != EntryType.NORMAL) {
       var _ = executor.beginConfChange(new RaftpbConfChangeCodec().decode(entry));
@@ -163,7 +163,7 @@ record StoreRebuild(DataDir dir, long index, StorageVersion version, boolean dam
       var _ =
           executor.execute(
               V2Membership.command(entry),
-              EntryDecoder.header(entry.data().unsafeArray()).who(),
+              EntryDecoder.header(entry.data().unsafeArray()).principal(),
               entry.index(),
               entry.term());
     }

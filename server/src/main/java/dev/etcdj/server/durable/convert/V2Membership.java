@@ -39,7 +39,7 @@ final class V2Membership {
   static final PeerDirectory NO_PEERS =
       new PeerDirectory() {
         @Override
-        public void memberAt(long id, List<String> peerUrls) {}
+        public void memberAddedOrUpdated(long id, List<String> peerUrls) {}
 
         @Override
         public void memberRemoved(long id) {}

@@ -160,7 +160,7 @@ public final class MemberCore implements AutoCloseable {
     this.effects =
         new EffectCheck(
             machine.applyLoop(),
-            machine.applier().effects(),
+            machine.applier().writeSetChecksums(),
             raft,
             membership(),
             machine.state().alarms(),
@@ -418,7 +418,7 @@ public final class MemberCore implements AutoCloseable {
 
   /// Reacts to a backend that has become full or has free space again. Any thread.
   public void spaceChanged() {
-    machine.space().look();
+    machine.space().poll();
     health.refresh();
   }
 

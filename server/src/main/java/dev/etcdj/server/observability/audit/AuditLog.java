@@ -113,7 +113,7 @@ public final class AuditLog implements AutoCloseable {
     if (error == null || isApplied(record.result())) {
       line.text("result", "ok");
     } else {
-      boolean certain = !copied && (record.wasRefusedForNow() || isCertain(error));
+      boolean certain = !copied && (record.hasRetryableError() || isCertain(error));
       line.text("result", denied ? "denied" : certain ? "failed" : "unknown");
     }
     if (error != null) {
@@ -187,7 +187,7 @@ public final class AuditLog implements AutoCloseable {
   /// Logs a change that this member proposed by itself: an expired lease, an automatic compaction,
   /// an alarm, or a change from `--auth-file`. Runs on the apply loop.
   public void ownEntryApplied(AppliedEntry entry) {
-    String method = methodOf(RequestNames.of(entry.request()));
+    String method = methodOf(RequestNames.of(entry.requestField()));
     boolean changes = STORE_CHANGES.contains(method) || ADMIN_CHANGES.contains(method);
     if (!changes || !isApplied(entry.result())) {
       return;

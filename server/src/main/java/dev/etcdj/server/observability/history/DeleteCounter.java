@@ -90,13 +90,16 @@ public final class DeleteCounter {
     }
 
     @Override
-    public void answered(
-        AppliedEntry entry, LocalProposals.Taken proposal, EntryTimes times, long applied) {
+    public void localProposalApplied(
+        AppliedEntry entry,
+        LocalProposals.PendingProposal proposal,
+        EntryTimes times,
+        long applied) {
       hasCaughtUp = true;
-      if (!changes.isEmpty() && proposal.caller() instanceof CallLifecycle<?> call) {
+      if (!changes.isEmpty() && proposal.callback() instanceof CallLifecycle<?> call) {
         client = call.address() + (call.user().isEmpty() ? "" : " (user " + call.user() + ")");
       }
-      next.answered(entry, proposal, times, applied);
+      next.localProposalApplied(entry, proposal, times, applied);
     }
 
     @Override

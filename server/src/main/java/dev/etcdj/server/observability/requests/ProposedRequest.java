@@ -15,7 +15,8 @@ public record ProposedRequest(String user, @Nullable MessageLite request) {
   public static ProposedRequest of(AppliedEntry entry) {
     try {
       InternalRaftRequest whole = InternalRaftRequest.parseFrom(entry.data().unsafeArray());
-      return new ProposedRequest(whole.getHeader().getUsername(), field(whole, entry.request()));
+      return new ProposedRequest(
+          whole.getHeader().getUsername(), field(whole, entry.requestField()));
     } catch (InvalidProtocolBufferException e) {
       return new ProposedRequest("", null);
     }

@@ -64,7 +64,7 @@ public final class SlowLines {
         .addKeyValue("took", millis(nanos))
         .addKeyValue("expected-duration", millis(expectedNanos))
         .addKeyValue("prefix", "")
-        .addKeyValue("request", (RequestNames.of(entry.request()) + " " + content).strip())
+        .addKeyValue("request", (RequestNames.of(entry.requestField()) + " " + content).strip())
         .addKeyValue("user", proposed.user())
         .log(TOO_LONG);
   }

@@ -178,7 +178,7 @@ public final class SlowLog {
             .setError(error == null ? "" : RequestText.cut(error.text(), MAX_TEXT_CHARS))
             .setContent(RequestText.of(request, MAX_CONTENT_CHARS));
     record
-        .stages()
+        .stageDurations()
         .forEach(
             (name, nanos) ->
                 slow.addStages(RequestStage.newBuilder().setName(name).setMicros(nanos / 1000)));

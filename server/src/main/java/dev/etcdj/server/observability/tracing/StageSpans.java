@@ -25,11 +25,11 @@ record StageSpans(Tracer tracer, SpanClock clock, ApplyListener next) implements
   }
 
   @Override
-  public void answered(
-      AppliedEntry entry, LocalProposals.Taken proposal, EntryTimes times, long applied) {
-    next.answered(entry, proposal, times, applied);
+  public void localProposalApplied(
+      AppliedEntry entry, LocalProposals.PendingProposal proposal, EntryTimes times, long applied) {
+    next.localProposalApplied(entry, proposal, times, applied);
     if (times.appended() == 0
-        || !(proposal.caller() instanceof UnaryLifecycle<?> unary
+        || !(proposal.callback() instanceof UnaryLifecycle<?> unary
             && unary.transport() instanceof ContextCall call)) {
       return;
     }

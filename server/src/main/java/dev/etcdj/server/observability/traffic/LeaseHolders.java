@@ -18,7 +18,7 @@ public final class LeaseHolders {
     LeaseHoldersResponse.Builder response =
         LeaseHoldersResponse.newBuilder().setTotalLeases(leases.count());
     for (long id : leases.withMostKeys(limit)) {
-      LeaseStore.Holding holding = leases.holding(id);
+      LeaseStore.KeySummary holding = leases.keySummary(id);
       if (holding != null) {
         response.addLeases(
             LeaseHolder.newBuilder()

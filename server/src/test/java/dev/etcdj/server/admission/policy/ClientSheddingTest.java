@@ -48,7 +48,7 @@ class ClientSheddingTest {
   @SuppressWarnings("unchecked")
   private <Q extends MessageLite> TestClient.Exchange call(String method, Q request) {
     String name = method.contains(".") ? method : "etcdserverpb." + method;
-    var operation = (UnaryOperation<Q>) services.operations().named(name);
+    var operation = (UnaryOperation<Q>) services.operations().find(name);
     TestClient client = connect(pipeline);
     client.apiVersion = apiVersion;
     TestClient.Exchange exchange = client.call(operation, request);
@@ -143,7 +143,7 @@ class ClientSheddingTest {
   }
 
   private Operation<?> operation(String method) {
-    return services.operations().named("etcdserverpb." + method);
+    return services.operations().find("etcdserverpb." + method);
   }
 
   @Test
@@ -247,7 +247,7 @@ class ClientSheddingTest {
     assertTrue(member.health.reason().contains("--memory-limit"), member.health.reason());
 
     for (Member voter : member.machine.membership.members()) {
-      member.machine.space.index().answered(voter.id(), Long.MAX_VALUE);
+      member.machine.space.index().recordShare(voter.id(), Long.MAX_VALUE);
     }
     member.machine.advance(2 * Machine.SECOND);
     assertNotNull(call("KV/Put", PUT).response);

@@ -295,7 +295,7 @@ class UnaryAdmissionTest {
   @Test
   void aComposedCallIsNotRefusedAfterItsFirstWrite() {
     @SuppressWarnings("unchecked")
-    var lock = (UnaryOperation<LockRequest>) services.operations().named("v3lockpb.Lock/Lock");
+    var lock = (UnaryOperation<LockRequest>) services.operations().find("v3lockpb.Lock/Lock");
     LockRequest request = LockRequest.newBuilder().setName(key("lock")).build();
     // The lease is granted, and then raft has no room for the transaction.
     TestClient.Exchange call = connect(pipeline).call(lock, request);

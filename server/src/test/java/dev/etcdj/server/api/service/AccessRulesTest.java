@@ -86,13 +86,13 @@ class AccessRulesTest {
   @Test
   void everyRpcHasARuleAndKeepsIt() throws Exception {
     assertEquals(RULES.keySet(), new TreeSet<>(OperationsTest.methods().keySet()));
-    for (Operation<?> operation : new ServiceFixture().services().operations().served()) {
+    for (Operation<?> operation : new ServiceFixture().services().operations().all()) {
       assertEquals(RULES.get(operation.name()), needs(operation), operation.name());
     }
   }
 
   private static <Q extends MessageLite> String needs(Operation<Q> operation) {
-    return operation.permission(operation.example()).getClass().getSimpleName();
+    return operation.permission(operation.requestPrototype()).getClass().getSimpleName();
   }
 
   /// The same function answers for each of them: what somebody without a name may do is nothing
@@ -101,7 +101,7 @@ class AccessRulesTest {
   void nobodyGetsPastAnyRule() {
     ServiceFixture member = new ServiceFixture();
     member.enableAuth();
-    for (Operation<?> operation : member.services().operations().served()) {
+    for (Operation<?> operation : member.services().operations().all()) {
       EtcdException refusal = refusal(member, operation);
       if (RULES.getOrDefault(operation.name(), "").matches("Nothing|RootOrUser")) {
         // Somebody without a name may ask about the user without a name, who never exists.
@@ -114,7 +114,7 @@ class AccessRulesTest {
 
   private static <Q extends MessageLite> EtcdException refusal(
       ServiceFixture member, Operation<Q> operation) {
-    Permission needed = operation.permission(operation.example());
+    Permission needed = operation.permission(operation.requestPrototype());
     return member
         .machine
         .state

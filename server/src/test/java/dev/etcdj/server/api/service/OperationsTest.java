@@ -45,7 +45,7 @@ class OperationsTest {
     assertTrue(methods.size() >= 47, "the descriptors hold " + methods.size() + " methods");
     Operations operations = new ServiceFixture().services().operations();
     TreeSet<String> rows = new TreeSet<>();
-    for (Operation<?> operation : operations.served()) {
+    for (Operation<?> operation : operations.all()) {
       assertTrue(rows.add(operation.name()), operation.name());
     }
     assertEquals(new TreeSet<>(methods.keySet()), rows);
@@ -54,7 +54,7 @@ class OperationsTest {
   @Test
   void operationsAreWhatTheDescriptorSays() throws Exception {
     Map<String, MethodDescriptorProto> methods = methods();
-    for (Operation<?> operation : new ServiceFixture().services().operations().served()) {
+    for (Operation<?> operation : new ServiceFixture().services().operations().all()) {
       MethodDescriptorProto method = methods.get(operation.name());
       assertEquals(method.getInputType(), "." + descriptorName(operation), operation.name());
       if (method.getServerStreaming()) {
@@ -68,6 +68,8 @@ class OperationsTest {
   }
 
   private static String descriptorName(Operation<?> operation) {
-    return ((com.google.protobuf.Message) operation.example()).getDescriptorForType().getFullName();
+    return ((com.google.protobuf.Message) operation.requestPrototype())
+        .getDescriptorForType()
+        .getFullName();
   }
 }

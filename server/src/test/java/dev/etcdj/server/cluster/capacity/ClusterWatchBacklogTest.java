@@ -25,7 +25,7 @@ class ClusterWatchBacklogTest {
 
   private static final long REPLICA = 4;
 
-  private record Call(String path, byte[] body, PeerCalls.Answer answer) {}
+  private record Call(String path, byte[] body, PeerCalls.ResponseCallback answer) {}
 
   private final Queue<Call> calls = new ArrayDeque<>();
   private final Map<String, PeerCalls.Handler> routes = new HashMap<>();

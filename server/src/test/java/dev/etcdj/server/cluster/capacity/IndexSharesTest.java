@@ -37,11 +37,13 @@ import org.junit.jupiter.api.Test;
 /// quorum (KV-120). Method: a state machine with two other voters, whose answers are scripted. Its
 /// share holds 4 of the keys used here, and it exits above 8.
 class IndexSharesTest {
-  private static final Consumer<PeerCalls.Answer> ETCD = answer -> answer.done(404, new byte[0]);
-  private static final Consumer<PeerCalls.Answer> DOWN = answer -> answer.done(0, new byte[0]);
+  private static final Consumer<PeerCalls.ResponseCallback> ETCD =
+      answer -> answer.done(404, new byte[0]);
+  private static final Consumer<PeerCalls.ResponseCallback> DOWN =
+      answer -> answer.done(0, new byte[0]);
 
   private final Machine machine = new Machine().bootstrap();
-  private final Map<String, Consumer<PeerCalls.Answer>> peers = new HashMap<>();
+  private final Map<String, Consumer<PeerCalls.ResponseCallback>> peers = new HashMap<>();
   private final List<ApplyResult> results = new ArrayList<>();
   private final MemberHealth health =
       new MemberHealth(
@@ -56,7 +58,7 @@ class IndexSharesTest {
   private final IndexShares shares =
       new IndexShares(machine.space.index(), machine.membership, health.peers());
 
-  private static Consumer<PeerCalls.Answer> share(long bytes) {
+  private static Consumer<PeerCalls.ResponseCallback> share(long bytes) {
     return answer -> answer.done(200, ByteBuffer.allocate(72).putLong(48, bytes).array());
   }
 
@@ -73,7 +75,8 @@ class IndexSharesTest {
     shares.start(machine.timers);
   }
 
-  private void others(Consumer<PeerCalls.Answer> second, Consumer<PeerCalls.Answer> third) {
+  private void others(
+      Consumer<PeerCalls.ResponseCallback> second, Consumer<PeerCalls.ResponseCallback> third) {
     peers.putAll(Map.of("http://peer:2", second, "http://peer:3", third));
   }
 

@@ -3,7 +3,7 @@ package dev.etcdj.server.cluster.corruption;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import dev.etcdj.core.statemachine.apply.Machine;
-import dev.etcdj.core.statemachine.state.EffectSums;
+import dev.etcdj.core.statemachine.state.WriteSetChecksums;
 import dev.etcdj.mvcc.backend.MemoryBackend;
 import java.util.List;
 import java.util.stream.IntStream;
@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 
 /// Guarantee: a member that has begun with a snapshot is compared from its first entry on.
 class EffectMessageTest {
-  private final EffectSums sums = new EffectSums();
+  private final WriteSetChecksums sums = new WriteSetChecksums();
 
   private List<Long> told(long... asked) {
     long[] answer = EffectMessage.numbers(EffectMessage.answer(asked, sums));

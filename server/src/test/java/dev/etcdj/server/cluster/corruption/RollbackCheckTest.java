@@ -76,7 +76,11 @@ class RollbackCheckTest {
   }
 
   private void post(
-      List<String> urls, String path, byte[] body, long timeout, PeerCalls.Answer answer) {
+      List<String> urls,
+      String path,
+      byte[] body,
+      long timeout,
+      PeerCalls.ResponseCallback answer) {
     assertEquals(RollbackCheck.PATH, path);
     String url = urls.getFirst();
     called.add(url);

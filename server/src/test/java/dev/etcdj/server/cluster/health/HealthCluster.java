@@ -122,7 +122,7 @@ public final class HealthCluster {
                   : method.invoke(backend, arguments));
     }
 
-    public void serve(String path, byte[] body, PeerCalls.Answer answer) {
+    public void serve(String path, byte[] body, PeerCalls.ResponseCallback answer) {
       calls++;
       boolean isHealth = path.equals(MemberHealth.PATH);
       if (program == Program.SILENT || program == Program.DOWN) {

@@ -34,12 +34,12 @@ record RemovalListener(Runnable onRemoved, Consumer<Throwable> onFailed)
   public void wrote(long bytes, long nanos) {}
 
   @Override
-  public KvStore.EventSink events(KvStore.EventSink next) {
+  public KvStore.EventSink wrapEventSink(KvStore.EventSink next) {
     return next;
   }
 
   @Override
-  public LeaseListener leases(LeaseListener next) {
+  public LeaseListener wrapLeaseListener(LeaseListener next) {
     return next;
   }
 
@@ -52,12 +52,12 @@ record RemovalListener(Runnable onRemoved, Consumer<Throwable> onFailed)
   public void snapshotSaved(long collectNanos, long commitNanos) {}
 
   @Override
-  public ApplyListener applied() {
+  public ApplyListener applyListener() {
     return ApplyListener.NONE;
   }
 
   @Override
-  public BooleanSupplier commits(BooleanSupplier work) {
+  public BooleanSupplier wrapBackendWork(BooleanSupplier work) {
     return work;
   }
 

@@ -120,10 +120,10 @@ public abstract class Link {
 
     @Override
     public void post(
-        List<String> urls, String path, byte[] body, long timeoutNanos, Answer answer) {
+        List<String> urls, String path, byte[] body, long timeoutNanos, ResponseCallback answer) {
       Target target = targets.apply(urls.getFirst());
       boolean[] ended = {false};
-      Answer once =
+      ResponseCallback once =
           (status, response) -> {
             if (!ended[0] && callerRuns.getAsBoolean()) {
               ended[0] = true;
@@ -145,7 +145,10 @@ public abstract class Link {
     }
   }
 
-  private void call(Consumer<PeerCalls.Answer> serve, boolean repeatable, PeerCalls.Answer answer) {
+  private void call(
+      Consumer<PeerCalls.ResponseCallback> serve,
+      boolean repeatable,
+      PeerCalls.ResponseCallback answer) {
     if (!passes()) {
       return;
     }
@@ -158,7 +161,7 @@ public abstract class Link {
       }
       return;
     }
-    PeerCalls.Answer back =
+    PeerCalls.ResponseCallback back =
         (status, response) -> {
           if (passesBack()) {
             time.after(callDelayNanos(), () -> answer.done(status, response));

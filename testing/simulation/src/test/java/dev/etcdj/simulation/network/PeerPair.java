@@ -16,7 +16,7 @@ interface PeerPair extends AutoCloseable {
     void received(Message message);
 
     /// Serves a call on [#PATH].
-    void serve(byte[] body, PeerCalls.Answer answer);
+    void serve(byte[] body, PeerCalls.ResponseCallback answer);
   }
 
   void send(Message message);

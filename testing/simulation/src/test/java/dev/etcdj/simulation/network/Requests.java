@@ -198,7 +198,7 @@ final class Requests implements PeerPair.Receiver {
   }
 
   @Override
-  public void serve(byte[] body, PeerCalls.Answer answer) {
+  public void serve(byte[] body, PeerCalls.ResponseCallback answer) {
     arrived(ByteBuffer.wrap(body));
     answer.done(200, body);
   }

@@ -45,7 +45,7 @@ final class PipelinePut implements UnaryTransport {
       Consumer<PutResponse> onResponse,
       Consumer<EtcdException> onError) {
     Services services = member.services();
-    var operation = (UnaryOperation<PutRequest>) services.operations().named("etcdserverpb.KV/Put");
+    var operation = (UnaryOperation<PutRequest>) services.operations().find("etcdserverpb.KV/Put");
     PipelinePut put = new PipelinePut(world, readNanos, onResponse, onError);
     put.call = new UnaryLifecycle<>(services.pipeline(), operation, new Origin(member, false), put);
     put.calls = member.calls();

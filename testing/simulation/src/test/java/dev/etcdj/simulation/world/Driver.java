@@ -93,7 +93,7 @@ final class Driver {
   }
 
   private boolean mayBorrow() {
-    return !ended && host.blockedNanos() == 0 && !agent.isNextTurnLong();
+    return !ended && host.blockedNanos() == 0 && !agent.isNextIterationLong();
   }
 
   private void schedule(long delayNanos) {

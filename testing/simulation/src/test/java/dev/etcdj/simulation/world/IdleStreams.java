@@ -26,7 +26,7 @@ final class IdleStreams {
     this.member = member;
     this.calls = member.calls();
     this.pipeline = member.services().pipeline();
-    for (var operation : member.services().operations().served()) {
+    for (var operation : member.services().operations().all()) {
       if (operation instanceof StreamOperation<?> stream && !stream.takesOneRequest()) {
         for (boolean requiresLeader : new boolean[] {false, true}) {
           new IdleCall(stream, requiresLeader).begin();

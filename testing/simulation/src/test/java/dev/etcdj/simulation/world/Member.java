@@ -8,7 +8,7 @@ import dev.etcdj.core.node.NodeServices;
 import dev.etcdj.core.node.StateMachine;
 import dev.etcdj.core.node.Wakeups;
 import dev.etcdj.core.pipeline.RequestObserver;
-import dev.etcdj.core.pipeline.WatchTimes;
+import dev.etcdj.core.pipeline.WatchSendTimer;
 import dev.etcdj.core.statemachine.apply.ApplyListener;
 import dev.etcdj.core.statemachine.state.LeaseListener;
 import dev.etcdj.core.statemachine.state.LeaseStore;
@@ -184,7 +184,7 @@ public final class Member {
     NodeServices.Parts node = core.node().serviceParts();
     NodeServices.Options options =
         new NodeServices.Options(
-            overload, new Credentials(null, null), null, RequestObserver.NONE, WatchTimes.NONE);
+            overload, new Credentials(null, null), null, RequestObserver.NONE, WatchSendTimer.NONE);
     return new Services(
         node,
         new NodeServices(node, options),
@@ -602,7 +602,7 @@ public final class Member {
     }
 
     @Override
-    public KvStore.EventSink events(KvStore.EventSink next) {
+    public KvStore.EventSink wrapEventSink(KvStore.EventSink next) {
       return (revision, events) -> {
         world.checks().committed(Member.this, revision, events);
         next.committed(revision, events);
@@ -610,7 +610,7 @@ public final class Member {
     }
 
     @Override
-    public LeaseListener leases(LeaseListener next) {
+    public LeaseListener wrapLeaseListener(LeaseListener next) {
       return next;
     }
 
@@ -623,12 +623,12 @@ public final class Member {
     public void snapshotSaved(long collectNanos, long commitNanos) {}
 
     @Override
-    public ApplyListener applied() {
+    public ApplyListener applyListener() {
       return ApplyListener.NONE;
     }
 
     @Override
-    public BooleanSupplier commits(BooleanSupplier work) {
+    public BooleanSupplier wrapBackendWork(BooleanSupplier work) {
       return work;
     }
 

@@ -64,7 +64,7 @@ class SchedulerContractTest {
     }
 
     @Override
-    public boolean isNextTurnLong() {
+    public boolean isNextIterationLong() {
       return isLong;
     }
 

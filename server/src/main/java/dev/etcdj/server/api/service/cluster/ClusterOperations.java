@@ -94,7 +94,7 @@ public final class ClusterOperations {
     }
 
     @Override
-    protected final void applied(UnaryCall<Q> call, ApplyResult result) {
+    protected final void onApplied(UnaryCall<Q> call, ApplyResult result) {
       if (!(result instanceof ApplyResult.Members(var members))) {
         throw new IllegalStateException(name() + " came to " + result);
       }
@@ -116,7 +116,8 @@ public final class ClusterOperations {
     @Override
     protected void propose(Proposer proposer, UnaryCall<MemberAddRequest> call, AuthInfo who) {
       MemberAddRequest request = call.request();
-      call.waitsFor(changes().add(urls(request.getPeerURLsList()), request.getIsLearner(), call));
+      call.trackProposal(
+          changes().add(urls(request.getPeerURLsList()), request.getIsLearner(), call));
     }
 
     @Override
@@ -169,7 +170,7 @@ public final class ClusterOperations {
     @Override
     protected void propose(Proposer proposer, UnaryCall<MemberUpdateRequest> call, AuthInfo who) {
       MemberUpdateRequest request = call.request();
-      call.waitsFor(changes().update(request.getID(), urls(request.getPeerURLsList()), call));
+      call.trackProposal(changes().update(request.getID(), urls(request.getPeerURLsList()), call));
     }
 
     @Override

@@ -71,8 +71,8 @@ abstract class ComposedOperation<Q extends MessageLite, R extends MessageLite>
             : failure;
     switch (cause) {
       case EtcdException e -> call.fail(ofComposed(e));
-      case RuntimeException e -> CallErrors.thrown(call, name(), e);
-      default -> CallErrors.thrown(call, name(), new IllegalStateException(cause));
+      case RuntimeException e -> CallErrors.failCall(call, name(), e);
+      default -> CallErrors.failCall(call, name(), new IllegalStateException(cause));
     }
   }
 

@@ -110,7 +110,7 @@ public final class Downgrade extends UnaryOperation<DowngradeRequest> {
                 .setEnabled(true)
                 .setVer(target.clusterVersion())
                 .build();
-    call.waitsFor(
+    call.trackProposal(
         proposer.propose(
             InternalRaftRequest.DOWNGRADE_INFO_SET_FIELD_NUMBER,
             job,

@@ -109,7 +109,7 @@ public final class MaintenanceOperations {
         HashResult hash = state.kv().hash(call.request().getRevision());
         call.loop().execute(() -> call.reply(answer(hash)));
       } catch (RuntimeException e) {
-        call.loop().execute(() -> CallErrors.thrown(call, name(), e));
+        call.loop().execute(() -> CallErrors.failCall(call, name(), e));
       } finally {
         queue.end();
       }
@@ -206,7 +206,7 @@ public final class MaintenanceOperations {
                 .build();
         call.loop().execute(() -> call.reply(answer));
       } catch (RuntimeException e) {
-        call.loop().execute(() -> CallErrors.thrown(call, name(), e));
+        call.loop().execute(() -> CallErrors.failCall(call, name(), e));
       } finally {
         queue.end();
       }
@@ -256,7 +256,7 @@ public final class MaintenanceOperations {
         String reason = String.valueOf(e.getMessage());
         call.failed(new EtcdException(RpcError.Code.UNKNOWN, reason));
       } catch (RuntimeException e) {
-        call.loop().execute(() -> CallErrors.thrown(call, name(), e));
+        call.loop().execute(() -> CallErrors.failCall(call, name(), e));
       } finally {
         queue.end();
       }
@@ -292,7 +292,7 @@ public final class MaintenanceOperations {
     }
 
     @Override
-    protected void answer(UnaryCall<AlarmRequest> call, ApplyResult.Alarms result) {
+    protected void respond(UnaryCall<AlarmRequest> call, ApplyResult.Alarms result) {
       call.reply(
           AlarmResponse.newBuilder()
               .setHeader(headers.message(result.revision()))

@@ -50,7 +50,7 @@ final class MaintenanceQueue {
         started = true;
       }
     } catch (RuntimeException e) {
-      CallErrors.thrown(call, "maintenance", e);
+      CallErrors.failCall(call, "maintenance", e);
     } finally {
       if (!started) {
         end();

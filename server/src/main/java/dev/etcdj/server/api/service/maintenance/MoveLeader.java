@@ -1,7 +1,7 @@
 package dev.etcdj.server.api.service.maintenance;
 
 import dev.etcdj.core.consensus.propose.Timers;
-import dev.etcdj.core.consensus.raftnode.LeaderNews;
+import dev.etcdj.core.consensus.raftnode.LeadershipLogger;
 import dev.etcdj.core.consensus.raftnode.RaftHandle;
 import dev.etcdj.core.consensus.raftnode.RaftView;
 import dev.etcdj.core.membership.Member;
@@ -79,7 +79,7 @@ public final class MoveLeader extends UnaryOperation<MoveLeaderRequest> {
       call.reply(MoveLeaderResponse.getDefaultInstance());
       queue.end();
     } else {
-      LeaderNews.transferStarting(view.self(), target);
+      LeadershipLogger.transferStarting(view.self(), target);
       raft.transferLeader(target);
       await(call, target, LIMIT_NANOS);
     }
@@ -89,7 +89,7 @@ public final class MoveLeader extends UnaryOperation<MoveLeaderRequest> {
   private void await(UnaryCall<MoveLeaderRequest> call, long target, long nanosLeft) {
     if (raft.view().leader() == target) {
       queue.end();
-      LeaderNews.transferFinished(membership.self(), target);
+      LeadershipLogger.transferFinished(membership.self(), target);
       call.loop().execute(() -> call.reply(MoveLeaderResponse.getDefaultInstance()));
     } else if (nanosLeft <= 0) {
       queue.end();

@@ -100,14 +100,15 @@ final class SnapshotHandler implements StreamHandler<SnapshotRequest>, ReadCallb
 
   private void begin() {
     if (call.hasEnded()
-        || !access.permits(operation, SnapshotRequest.getDefaultInstance(), call, this)) {
+        || !access.passesAuthorization(
+            operation, SnapshotRequest.getDefaultInstance(), call, this)) {
       return;
     }
     operation.queue.begin(call, this::start);
   }
 
   private void start() {
-    call.open();
+    call.sendHeaders();
     movedNanos = operation.timers.nanoTime();
     var _ =
         operation

@@ -13,10 +13,10 @@ import org.junit.jupiter.api.Test;
 
 /// Guarantee: the same effects give the same differences, wherever a member began, and others do
 /// not; a long way back only multiples of 1024 are known.
-class EffectSumsTest {
+class WriteSetChecksumsTest {
   private final MemoryBackend backend = new MemoryBackend(Machine.options());
-  private final EffectSums early = new EffectSums();
-  private final EffectSums late = new EffectSums();
+  private final WriteSetChecksums early = new WriteSetChecksums();
+  private final WriteSetChecksums late = new WriteSetChecksums();
 
   private WriteBatch put(Bucket bucket, String key, String value) {
     WriteBatch batch = backend.begin();
@@ -24,7 +24,7 @@ class EffectSumsTest {
     return batch;
   }
 
-  private static long between(EffectSums sums, long low, long high) {
+  private static long between(WriteSetChecksums sums, long low, long high) {
     return sums.sumAt(high) - sums.sumAt(low);
   }
 
@@ -40,8 +40,8 @@ class EffectSumsTest {
     assertEquals(between(early, 50, 89), between(late, 50, 89));
     assertNotEquals(between(early, 89, 90), between(late, 89, 90));
     assertEquals(between(early, 90, 100), between(late, 90, 100));
-    assertFalse(late.knows(49));
-    assertEquals(50, late.knownUpTo(10));
+    assertFalse(late.hasSumAt(49));
+    assertEquals(50, late.nearestRetainedIndex(10));
   }
 
   @Test
@@ -75,29 +75,31 @@ class EffectSumsTest {
 
   @Test
   void longAgoOnlyMultiplesAreKnown() {
-    long last = EffectSums.RECENT + 10L * EffectSums.STRIDE;
+    long last = WriteSetChecksums.RECENT + 10L * WriteSetChecksums.STRIDE;
     WriteBatch one = put(Bucket.KEY, "k", "v");
     for (long i = 1; i <= last; i++) {
       early.add(i, one);
     }
-    assertTrue(early.knows(last - EffectSums.RECENT + 1));
-    assertFalse(early.knows(5));
-    assertTrue(early.knows(2 * EffectSums.STRIDE));
-    assertEquals(EffectSums.STRIDE, early.knownUpTo(EffectSums.STRIDE + 5));
-    assertEquals(0, early.knownUpTo(5));
+    assertTrue(early.hasSumAt(last - WriteSetChecksums.RECENT + 1));
+    assertFalse(early.hasSumAt(5));
+    assertTrue(early.hasSumAt(2 * WriteSetChecksums.STRIDE));
+    assertEquals(
+        WriteSetChecksums.STRIDE, early.nearestRetainedIndex(WriteSetChecksums.STRIDE + 5));
+    assertEquals(0, early.nearestRetainedIndex(5));
     late.add(1, one);
-    for (long i = 2; i <= EffectSums.STRIDE; i++) {
+    for (long i = 2; i <= WriteSetChecksums.STRIDE; i++) {
       late.add(i, one);
     }
-    assertEquals(between(early, 0, EffectSums.STRIDE), between(late, 0, EffectSums.STRIDE));
+    assertEquals(
+        between(early, 0, WriteSetChecksums.STRIDE), between(late, 0, WriteSetChecksums.STRIDE));
   }
 
   @Test
   void aGapBeginsAnew() {
     early.add(1, put(Bucket.KEY, "k", "v"));
     early.add(5, put(Bucket.KEY, "k", "v"));
-    assertFalse(early.knows(1));
-    assertTrue(early.knows(5));
-    assertEquals(5, early.last());
+    assertFalse(early.hasSumAt(1));
+    assertTrue(early.hasSumAt(5));
+    assertEquals(5, early.lastIndex());
   }
 }

@@ -5,11 +5,11 @@ import dev.etcdj.proto.status.RpcError;
 
 /// Converts auth errors to the `cancel_reason` of a watcher that is refused. The reason is the full
 /// gRPC error string that a unary call would get (WATCH-13).
-final class AuthRefusals {
-  private AuthRefusals() {}
+final class WatchAuthErrors {
+  private WatchAuthErrors() {}
 
   /// Whether `error` concerns the caller's credentials or permissions.
-  static boolean isRefusal(EtcdException error) {
+  static boolean isAuthError(EtcdException error) {
     return switch (error.code()) {
       case UNAUTHENTICATED, PERMISSION_DENIED, INVALID_ARGUMENT, FAILED_PRECONDITION -> true;
       default -> false;
@@ -18,7 +18,7 @@ final class AuthRefusals {
 
   /// Formats `error` as grpc-go does. Clients know only four auth errors here, so any other error
   /// is reported as "permission denied".
-  static String reason(EtcdException error) {
+  static String cancelReason(EtcdException error) {
     String text = error.text();
     if (text.equals(RpcError.INVALID_AUTH_TOKEN.text())) {
       return "rpc error: code = Unauthenticated desc = " + text;

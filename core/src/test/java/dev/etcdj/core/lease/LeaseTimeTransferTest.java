@@ -30,7 +30,7 @@ import org.junit.jupiter.api.Test;
 /// (LEASE-75), and never ends before what a client was told.
 ///
 /// Method: two lessors with one manual clock. The test decides when the times arrive.
-class LeaseHandOverTest {
+class LeaseTimeTransferTest {
   private static final long SECOND = 1_000_000_000L;
   private static final long CLUSTER = 7;
   private static final long LEASE = 5;
@@ -46,7 +46,7 @@ class LeaseHandOverTest {
     final Backend backend = new MemoryBackend(BackendOptions.of(() -> 0, () -> {}));
     final LeaseStore leases = new LeaseStore(2);
     final Lessor lessor;
-    final LeaseHandOver handOver;
+    final LeaseTimeTransfer handOver;
     long applied;
 
     Node(long id) {
@@ -55,7 +55,7 @@ class LeaseHandOverTest {
       leases.listen(lessor);
       List<Member> members = List.of(new Member(2, "m2", List.of("m2"), List.of(), false));
       handOver =
-          new LeaseHandOver(
+          new LeaseTimeTransfer(
               lessor,
               new FixedMembership(id, CLUSTER, members, Set.of()),
               (url, path, body, timeout, answer) -> network.post(url, path, body, timeout, answer),
@@ -184,18 +184,18 @@ class LeaseHandOverTest {
   @Test
   void aQueryWaitsForTheTimesOnlyAfterATransferAndAtMostAnElectionTimeout() {
     next.lead(2);
-    assertFalse(next.lessor.awaitsTimeOf(LEASE));
-    next.lessor.expectTimesOf(1);
-    assertTrue(next.lessor.awaitsTimeOf(LEASE));
+    assertFalse(next.lessor.awaitsRemainingTime(LEASE));
+    next.lessor.expectRemainingTimes(1);
+    assertTrue(next.lessor.awaitsRemainingTime(LEASE));
     transfer();
-    assertFalse(next.lessor.awaitsTimeOf(LEASE));
+    assertFalse(next.lessor.awaitsRemainingTime(LEASE));
 
-    old.lessor.expectTimesOf(2);
+    old.lessor.expectRemainingTimes(2);
     assertFalse(old.lessor.termBegan(2));
     old.lead(3);
-    assertTrue(old.lessor.awaitsTimeOf(LEASE));
+    assertTrue(old.lessor.awaitsRemainingTime(LEASE));
     nanos += SECOND;
-    assertFalse(old.lessor.awaitsTimeOf(LEASE));
+    assertFalse(old.lessor.awaitsRemainingTime(LEASE));
   }
 
   @Test

@@ -12,7 +12,7 @@ import java.util.function.Supplier;
 
 /// Makes the store durable up to the applied index. It reads that index on the apply loop and then
 /// commits the backend, so the commit covers at least that index.
-record StoreCheckpoint(
+record StoreCheckpointer(
     Supplier<ApplyLoop> applyLoop,
     Backend backend,
     LongConsumer onCheckpoint,

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// The sums are retained for the last 65 536 indexes, and for the last 16 384 multiples of 1024.
 @OwnedBy("apply-loop")
-public final class EffectSums {
+public final class WriteSetChecksums {
   /// The version of the checksum, which defines what is hashed and how. Members with different
   /// versions cannot compare their sums.
   public static final int FORMAT = 2;
@@ -61,12 +61,12 @@ public final class EffectSums {
   }
 
   /// The index of the last entry that was added.
-  public long last() {
+  public long lastIndex() {
     return lastIndex;
   }
 
   /// Whether the sum at `index` is retained.
-  public boolean knows(long index) {
+  public boolean hasSumAt(long index) {
     if (index < baseIndex || index > lastIndex) {
       return false;
     }
@@ -76,12 +76,12 @@ public final class EffectSums {
 
   /// Returns the greatest index at or below `index` whose sum is retained. If there is none, it
   /// returns the lowest retained index.
-  public long knownUpTo(long index) {
-    if (knows(index)) {
+  public long nearestRetainedIndex(long index) {
+    if (hasSumAt(index)) {
       return index;
     }
     long multiple = index / STRIDE * STRIDE;
-    if (knows(multiple)) {
+    if (hasSumAt(multiple)) {
       return multiple;
     }
     long lowest = Math.max(baseIndex, lastIndex - RECENT + 1);

@@ -6,13 +6,13 @@ import org.slf4j.LoggerFactory;
 
 /// Logs leader changes and leader transfers. It uses etcd's wording, because operators search logs
 /// for it.
-public final class LeaderNews {
-  private static final Logger LOG = LoggerFactory.getLogger(LeaderNews.class);
+public final class LeadershipLogger {
+  private static final Logger LOG = LoggerFactory.getLogger(LeadershipLogger.class);
 
-  private LeaderNews() {}
+  private LeadershipLogger() {}
 
   /// Returns the log line for a change from `before` to `now`, or empty if the leader is the same.
-  public static Optional<String> of(RaftView before, RaftView now) {
+  public static Optional<String> describeChange(RaftView before, RaftView now) {
     if (before.leader() == now.leader()) {
       return Optional.empty();
     }
@@ -46,7 +46,7 @@ public final class LeaderNews {
   }
 
   /// Logs that another member has become leader through this member's transfer.
-  public static void handedOver(RaftView now, TransferReason reason) {
+  public static void leadershipTransferred(RaftView now, TransferReason reason) {
     (reason.kind() == TransferReason.Kind.DISK ? LOG.atWarn() : LOG.atInfo())
         .addKeyValue("transferee-id", hex(now.leader()))
         .addKeyValue("term", now.term())
@@ -60,7 +60,7 @@ public final class LeaderNews {
   }
 
   /// Logs a transfer that has blocked writes for an election timeout without finishing.
-  static void transferOverdue(long transferee, TransferReason reason) {
+  static void transferTimedOut(long transferee, TransferReason reason) {
     LOG.atInfo()
         .addKeyValue("transferee-id", hex(transferee))
         .addKeyValue("reason", reason.text())

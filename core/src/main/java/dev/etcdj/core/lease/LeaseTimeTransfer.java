@@ -23,11 +23,11 @@ import org.slf4j.LoggerFactory;
 /// lease after that. The times do not go through the log, for two reasons. The old leader's disk
 /// may be the cause of the transfer. Also, etcd with the feature gate LeaseCheckpoint off would
 /// shorten later renewals to the checkpointed time. If the times are lost, leases only live longer.
-public final class LeaseHandOver {
+public final class LeaseTimeTransfer {
   /// The path on which the successor receives the times. etcd does not have this route.
   public static final String PATH = "/members/lease-times";
 
-  private static final Logger LOG = LoggerFactory.getLogger(LeaseHandOver.class);
+  private static final Logger LOG = LoggerFactory.getLogger(LeaseTimeTransfer.class);
 
   private final Lessor lessor;
   private final Membership membership;
@@ -42,7 +42,7 @@ public final class LeaseHandOver {
   @OwnedBy("raft-loop")
   private long sentTo;
 
-  public LeaseHandOver(
+  public LeaseTimeTransfer(
       Lessor lessor, Membership membership, PeerCalls peers, Timers timers, long electionNanos) {
     this.lessor = lessor;
     this.membership = membership;
@@ -114,7 +114,7 @@ public final class LeaseHandOver {
   }
 
   /// Handles a request with the previous leader's remaining times. Thread-safe.
-  public void serve(byte[] body, PeerCalls.Answer callback) {
+  public void serve(byte[] body, PeerCalls.ResponseCallback callback) {
     RemainingTimes times = RemainingTimes.decode(membership.clusterId(), body);
     if (times == null) {
       callback.done(400, LeaseMessages.text("error unmarshalling request"));

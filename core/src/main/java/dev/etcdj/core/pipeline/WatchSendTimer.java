@@ -2,10 +2,10 @@ package dev.etcdj.core.pipeline;
 
 /// Measures how long each round of sending on a watch stream takes. All event loops call it, so it
 /// must be thread-safe and cheap.
-public interface WatchTimes {
+public interface WatchSendTimer {
   /// A timer that measures nothing.
-  WatchTimes NONE =
-      new WatchTimes() {
+  WatchSendTimer NONE =
+      new WatchSendTimer() {
         @Override
         public long begin() {
           return 0;

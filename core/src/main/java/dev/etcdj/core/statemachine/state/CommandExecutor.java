@@ -27,21 +27,21 @@ import org.jspecify.annotations.Nullable;
 /// (RAFT-121). A refused command changes only that index. This class reads no clock, randomness or
 /// configuration, so that every member gets the same result.
 @OwnedBy("apply-loop")
-public final class Executor {
+public final class CommandExecutor {
   private final ReplicatedState state;
   // The term that was last written to the `meta` bucket; 0 if unknown, such as after a snapshot.
   private long stampedTerm;
-  private final EffectSums checksums = new EffectSums();
+  private final WriteSetChecksums checksums = new WriteSetChecksums();
 
   /// The size of the entry that is executed next.
   private long entryBytes;
 
-  public Executor(ReplicatedState state) {
+  public CommandExecutor(ReplicatedState state) {
     this.state = state;
   }
 
   /// Sets the size of the entry that is executed next; see [WriteBatch#setEntryBytes].
-  public void nextEntryBytes(long bytes) {
+  public void setNextEntryBytes(long bytes) {
     entryBytes = bytes;
   }
 
@@ -75,7 +75,7 @@ public final class Executor {
               index,
               term);
       case Command.Nothing _ -> change(_ -> ApplyResult.DONE, index, term);
-      case Command.Invalid invalid -> refused(invalid.why(), index, term);
+      case Command.Invalid invalid -> refused(invalid.cause(), index, term);
     };
   }
 
@@ -290,7 +290,7 @@ public final class Executor {
     stamp(done.batch(), index, term);
     Meta.putConfState(done.batch(), StoredJson.confState(confState));
     done.batch().publish();
-    state.membership().inForce(done.applied().effective());
+    state.membership().confChangeApplied(done.applied().effective());
     EtcdException refusal = done.applied().refusal();
     return refusal != null
         ? new ApplyResult.Refused(refusal)
@@ -326,7 +326,7 @@ public final class Executor {
   }
 
   /// The write-set checksums of the entries that were executed since [#resume].
-  public EffectSums effects() {
+  public WriteSetChecksums writeSetChecksums() {
     return checksums;
   }
 

@@ -18,25 +18,25 @@ import org.jspecify.annotations.Nullable;
 /// check that the new change preserves the quorum cannot have included the previous one, and the
 /// two together may break the quorum.
 @OwnedBy("raft-loop")
-final class HeldChanges {
+final class DeferredConfChanges {
   /// The maximum number of deferred changes. Further changes are refused.
-  static final int MOST = 64;
+  static final int MAX_DEFERRED = 64;
 
   private final RawNode node;
   private final Queue<Input.FromClient> deferred = new ArrayDeque<>();
 
-  HeldChanges(RawNode node) {
+  DeferredConfChanges(RawNode node) {
     this.node = node;
   }
 
   /// Defers or drops `input` if it is a membership change that Raft cannot accept yet.
   ///
   /// @return false if the caller should propose `input` immediately
-  boolean hold(Input.FromClient input) {
-    if (!comesTooSoon(input)) {
+  boolean deferOrDrop(Input.FromClient input) {
+    if (!mustDefer(input)) {
       return false;
     }
-    if (deferred.size() < MOST && !node.hasUncommittedConfChange()) {
+    if (deferred.size() < MAX_DEFERRED && !node.hasUncommittedConfChange()) {
       deferred.add(input);
     } else {
       input.listener().dropped();
@@ -44,16 +44,16 @@ final class HeldChanges {
     return true;
   }
 
-  private boolean comesTooSoon(Input.FromClient input) {
+  private boolean mustDefer(Input.FromClient input) {
     return switch (input) {
       case Input.Proposal _ -> false;
       case Input.ConfProposal _ -> !node.takesConfChange();
-      case Input.Forwarded forwarded -> comesTooSoon(forwarded.message());
+      case Input.Forwarded forwarded -> mustDefer(forwarded.message());
     };
   }
 
   /// Returns whether a forwarded proposal contains a membership change that must wait.
-  boolean comesTooSoon(Message.Propose forwarded) {
+  boolean mustDefer(Message.Propose forwarded) {
     return !node.takesConfChange() && containsConfChange(forwarded.entries());
   }
 
@@ -68,7 +68,7 @@ final class HeldChanges {
 
   /// Removes and returns the next change that Raft can accept, or returns null. It drops all
   /// deferred changes if the log has an uncommitted change.
-  Input.@Nullable FromClient next() {
+  Input.@Nullable FromClient poll() {
     while (!deferred.isEmpty() && node.hasUncommittedConfChange()) {
       deferred.remove().listener().dropped();
     }

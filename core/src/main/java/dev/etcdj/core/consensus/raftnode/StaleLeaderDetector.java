@@ -9,7 +9,7 @@ package dev.etcdj.core.consensus.raftnode;
 /// grants.
 ///
 /// The Raft loop updates the state, and any thread may read it.
-final class LeaderDoubt {
+final class StaleLeaderDetector {
   /// A margin for the current tick and for the network delay of the last responses.
   private static final int MARGIN_TICKS = 2;
 
@@ -19,7 +19,7 @@ final class LeaderDoubt {
   // Read by the threads that renew leases.
   private volatile boolean suspected;
 
-  LeaderDoubt(RaftLoop.Ticks ticks) {
+  StaleLeaderDetector(RaftLoop.Ticks ticks) {
     this.electionTicks = ticks.electionTicks();
   }
 
@@ -32,12 +32,12 @@ final class LeaderDoubt {
   /// Records that the process was paused, or that a leader transfer is in progress. The leader
   /// counts as possibly stale until the second quorum check, because the first check still counts
   /// responses from before the event.
-  void begin() {
+  void startSuspecting() {
     ticksLeft = 2 * electionTicks + 1;
     suspected = true;
   }
 
-  boolean doubts() {
+  boolean mayBeStale() {
     return suspected;
   }
 }

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 
 /// Guarantee: a change of the members that raft cannot take yet is made as soon as it can, instead
 /// of being replaced by an empty entry (RAFT-90).
-class HeldChangesTest {
+class DeferredConfChangesTest {
   private static ConfChange learner(long id) {
     return ConfChange.single(ConfChange.Kind.ADD_LEARNER_NODE, id, id, Bytes.EMPTY);
   }
@@ -87,7 +87,7 @@ class HeldChangesTest {
   void thoseBeyondTheLimitAreRefused() {
     LoopHarness node = withCommittedChange();
     int[] refused = {0};
-    for (int i = 0; i < HeldChanges.MOST + 2; i++) {
+    for (int i = 0; i < DeferredConfChanges.MAX_DEFERRED + 2; i++) {
       assertTrue(node.loop.proposeConfChange(learner(10 + i), () -> refused[0]++));
       node.settle();
     }
