@@ -22,10 +22,12 @@ record UserRights(boolean root, GrantedKeys read, GrantedKeys write) {
       Role role = roles.get(name);
       if (role != null) {
         for (var grant : role.getKeyPermissionList()) {
-          if (grant.getPermType() != Type.WRITE) {
+          // As in etcd, a type that is unknown grants nothing.
+          Type type = grant.getPermType();
+          if (type == Type.READ || type == Type.READWRITE) {
             read.add(grant);
           }
-          if (grant.getPermType() != Type.READ) {
+          if (type == Type.WRITE || type == Type.READWRITE) {
             write.add(grant);
           }
         }

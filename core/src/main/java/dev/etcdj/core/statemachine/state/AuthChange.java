@@ -304,7 +304,7 @@ final class AuthChange {
       at++;
     }
     if (at < all.size() && isSame(all.get(at), permission.getKey(), permission.getRangeEnd())) {
-      all.set(at, all.get(at).toBuilder().setPermType(permission.getPermType()).build());
+      all.set(at, all.get(at).toBuilder().setPermTypeValue(permission.getPermTypeValue()).build());
     } else {
       all.add(permission);
       all.sort(Comparator.comparing(Permission::getKey, KEYS));

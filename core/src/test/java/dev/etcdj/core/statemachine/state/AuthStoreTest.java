@@ -7,6 +7,8 @@ import com.google.protobuf.ByteString;
 import dev.etcdj.core.statemachine.apply.Machine;
 import dev.etcdj.core.statemachine.auth.AuthInfo;
 import dev.etcdj.core.statemachine.auth.AuthState;
+import dev.etcdj.core.statemachine.auth.Permission.Read;
+import dev.etcdj.core.statemachine.auth.Permission.Write;
 import dev.etcdj.mvcc.backend.Bucket;
 import dev.etcdj.mvcc.backend.ReadView;
 import dev.etcdj.mvcc.schema.NamedRows;
@@ -87,6 +89,31 @@ class AuthStoreTest {
                   .append('\n'));
     }
     return rows.toString();
+  }
+
+  /// Protobuf's enums are open, and etcd stores any number (AUTH-24).
+  @Test
+  void aPermissionOfAnUnknownTypeIsStoredAndGrantsNothing() {
+    Permission known = permission(Permission.Type.READWRITE, "a", "");
+    Permission unknown = known.toBuilder().setPermTypeValue(7).build();
+    execute(new AuthCommand.RoleAdd("r"));
+    execute(new AuthCommand.UserAdd("alice", HASH, false));
+    execute(new AuthCommand.UserGrantRole("alice", "r"));
+    execute(new AuthCommand.RoleGrantPermission("r", known));
+
+    assertEquals("", execute(new AuthCommand.RoleGrantPermission("r", unknown)));
+
+    enable();
+    AuthState auth = machine.state.auth().current();
+    assertEquals(List.of(unknown), auth.roles().get("r").getKeyPermissionList());
+    AuthInfo alice = new AuthInfo("alice", auth.revision());
+    for (var needed :
+        List.of(
+            new Read(known.getKey(), ByteString.EMPTY),
+            new Write(known.getKey(), ByteString.EMPTY))) {
+      assertEquals(
+          "etcdserver: permission denied", auth.refusal(alice, needed, machine.leases).text());
+    }
   }
 
   @Test
