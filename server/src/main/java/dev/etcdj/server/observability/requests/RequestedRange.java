@@ -9,7 +9,6 @@ import dev.etcdj.proto.etcdserverpb.RangeRequest;
 import dev.etcdj.proto.etcdserverpb.RequestOp;
 import dev.etcdj.proto.etcdserverpb.TxnRequest;
 import dev.etcdj.proto.etcdserverpb.WatchCreateRequest;
-import dev.etcdj.server.admission.Flow;
 import org.jspecify.annotations.Nullable;
 
 /// The key or range of a request. Both parts are views that keep the whole request in the heap;
@@ -23,7 +22,7 @@ public record RequestedRange(ByteString key, ByteString end) {
 
   private static final RequestedRange NONE = new RequestedRange(ByteString.EMPTY, ByteString.EMPTY);
 
-  /// A transaction has the key that decides its [Flow].
+  /// A transaction has its [TxnKey].
   public static RequestedRange of(@Nullable MessageLite request) {
     return switch (request) {
       case PutRequest put -> new RequestedRange(put.getKey(), ByteString.EMPTY);

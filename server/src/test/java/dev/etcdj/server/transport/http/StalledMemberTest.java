@@ -79,7 +79,8 @@ class StalledMemberTest {
     Queue<Object> next = new ArrayDeque<>(List.of(root));
     while (!next.isEmpty()) {
       Object part = next.remove();
-      if (!part.getClass().getName().matches("dev\\.etcdj\\.(server|core)\\..*") || !seen.add(part)) {
+      if (!part.getClass().getName().matches("dev\\.etcdj\\.(server|core)\\..*")
+          || !seen.add(part)) {
         continue;
       }
       for (Field field : part.getClass().getDeclaredFields()) {
