@@ -1,5 +1,6 @@
 package dev.etcdj.simulation.mutant;
 
+import static dev.etcdj.simulation.mutant.Mutants.CORE;
 import static dev.etcdj.simulation.mutant.Mutants.MVCC;
 import static dev.etcdj.simulation.mutant.Mutants.RAFT;
 import static dev.etcdj.simulation.mutant.Mutants.SERVER;
@@ -70,24 +71,24 @@ final class ClusterMutants {
                   + "for (long stays : members.members().toList()) removed = removed.without(stays);"),
           Mutant.of(
               "a member's own limit decides about a learner",
-              SERVER + "statemachine/state/ClusterMembership.java",
+              CORE + "statemachine/state/ClusterMembership.java",
               "context.maxLearners().orElse(fallbackMaxLearners)",
               "fallbackMaxLearners"),
           Mutant.of(
               "a member's own minimum decides a lease's TTL",
-              SERVER + "statemachine/state/Executor.java",
+              CORE + "statemachine/state/CommandExecutor.java",
               "state.leases().grantDecided(",
               "state.leases().grant("),
           Mutant.of(
               "a promoted learner forgets",
-              SERVER + "statemachine/state/ClusterMembership.java",
+              CORE + "statemachine/state/ClusterMembership.java",
               "private void put(Member member, WriteBatch batch) {",
               "private void put(Member member, WriteBatch batch) {"
                   + "Member was = member(member.id());"
                   + "if (was == null || was.learner() == member.learner())"),
           Mutant.of(
               "a snapshot installed without its membership",
-              SERVER + "statemachine/state/ClusterMembership.java",
+              CORE + "statemachine/state/ClusterMembership.java",
               "replace(read(view));",
               "if (before.members.isEmpty()) replace(read(view));"),
           Mutant.of(

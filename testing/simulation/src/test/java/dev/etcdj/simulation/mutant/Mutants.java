@@ -7,18 +7,19 @@ final class Mutants {
   static final String RAFT = "raft/src/main/java/dev/etcdj/raft/";
   private static final String WAL = "wal/src/main/java/dev/etcdj/wal/";
   static final String MVCC = "mvcc/src/main/java/dev/etcdj/mvcc/";
+  static final String CORE = "core/src/main/java/dev/etcdj/core/";
   static final String SERVER = "server/src/main/java/dev/etcdj/server/";
 
   static final List<Mutant> ALL =
       List.of(
           Mutant.of(
               "acknowledge before fsync",
-              SERVER + "consensus/raftnode/ReadyPump.java",
+              CORE + "consensus/raftnode/ReadyPump.java",
               "? WalAppend.Promise.DURABLE",
               "? WalAppend.Promise.ORDERED"),
           Mutant.of(
               "answer before an earlier fsync",
-              SERVER + "consensus/raftnode/ReadyPump.java",
+              CORE + "consensus/raftnode/ReadyPump.java",
               "if (!mustSync && undurable == 0) {",
               "if (!mustSync) {"),
           Mutant.of(
@@ -37,7 +38,7 @@ final class Mutants {
               "if (candidate == 0) {"),
           Mutant.of(
               "apply twice after a restart",
-              SERVER + "statemachine/apply/Applier.java",
+              CORE + "statemachine/apply/Applier.java",
               "appliedIndex = Meta.consistentIndex(view);",
               "appliedIndex = Math.max(0, Meta.consistentIndex(view) - 1);",
               SERVER + "durable/MemberLog.java",
@@ -45,12 +46,12 @@ final class Mutants {
               "memory, Math.max(mark.index(), consistentIndex - 1), compacted,"),
           Mutant.of(
               "skip an entry after a restart",
-              SERVER + "statemachine/apply/Applier.java",
+              CORE + "statemachine/apply/Applier.java",
               "appliedIndex = Meta.consistentIndex(view);",
               "appliedIndex = Meta.consistentIndex(view) == 0 ? 0 : Meta.consistentIndex(view) + 1;"),
           Mutant.of(
               "consistent_index in another transaction than its data",
-              SERVER + "statemachine/state/Executor.java",
+              CORE + "statemachine/state/CommandExecutor.java",
               "    stamp(txn.batch(), index, term);\n    txn.commit();\n" + "    return outcome;",
               "    txn.commit();\n    moveIndex(index, term);\n" + "    return outcome;"),
           Mutant.of(
@@ -65,7 +66,7 @@ final class Mutants {
               "answerByQuorum(request, log.committed());"),
           Mutant.of(
               "read before applied ≥ read index",
-              SERVER + "consensus/read/LinearizableReads.java",
+              CORE + "consensus/read/LinearizableReads.java",
               "appliedWaits.await(state.index(), () -> release(answered.reads));",
               "release(answered.reads);"),
           Mutant.of(
@@ -83,10 +84,10 @@ final class Mutants {
               "watcher.startRevision == 0 ? last + 1 : watcher.startRevision - 1;"),
           Mutant.of(
               "let a deposed leader expire a lease",
-              SERVER + "cluster/lease/Lessor.java",
+              CORE + "lease/Lessor.java",
               "!= ledTerm)) {\n      ledTerm = 0;\n      demote();\n",
               "!= ledTerm)) {\n      ledTerm = 0;\n",
-              SERVER + "cluster/lease/LeaseExpirer.java",
+              CORE + "lease/LeaseExpirer.java",
               "leadership.confirm(this::revokeOverdue, () -> {});",
               "revokeOverdue();"),
           Mutant.of(
@@ -107,10 +108,10 @@ final class Mutants {
                   + "if (index != lastIndex + 1) {"),
           Mutant.of(
               "propose again what an earlier leader decided",
-              SERVER + "consensus/propose/Proposal.java",
+              CORE + "consensus/propose/Proposal.java",
               "return term != 0 && term < begun;",
               "return term != 0;",
-              SERVER + "consensus/propose/Proposal.java",
+              CORE + "consensus/propose/Proposal.java",
               "onlyInTerm != 0 && present != onlyInTerm",
               "onlyInTerm < 0"),
           Mutant.of(
@@ -125,26 +126,27 @@ final class Mutants {
               "return log.unstableSnapshot() == null;"),
           Mutant.of(
               "do something else on one member",
-              SERVER + "statemachine/state/Executor.java",
+              CORE + "statemachine/state/CommandExecutor.java",
               "done = state.kv().compact(revision, batch);",
               "done = state.kv().compact(revision, batch);\n"
                   + "if (state.membership().self() == state.membership().members().getFirst().id())\n"
                   + "  batch.put(dev.etcdj.mvcc.backend.Bucket.CLUSTER, new byte[1], new byte[1]);"),
           Mutant.of(
               "a stream that ends CANCELLED",
-              SERVER + "api/pipeline/CallErrors.java",
+              CORE + "pipeline/CallErrors.java",
               "return RpcError.STOPPED.exception();",
               "return new EtcdException(RpcError.Code.CANCELED, \"context canceled\");"),
           Mutant.of(
               "refuse an applied write whose response has no room",
-              SERVER + "api/pipeline/UnaryLifecycle.java",
-              "case WAITING -> awaitMemory(response);",
-              "case WAITING -> { if (finish()) transport.sendError("
-                  + "dev.etcdj.core.refusal.RefusalReason.RESPONSE_MEMORY.exception()); }"),
+              CORE + "pipeline/UnaryLifecycle.java",
+              "(permit().admitResponse(bytes)) {\n      sendResponse();",
+              "(permit().admitResponse(bytes)) { sendResponse(); } else if (finish()) {"
+                  + "transport.sendError("
+                  + "dev.etcdj.core.refusal.RefusalReason.RESPONSE_MEMORY.exception());"),
           Mutant.of(
               "let a removed member stay",
-              SERVER + "statemachine/state/Executor.java",
-              "    state.membership().inForce(done.applied().effective());\n",
+              CORE + "statemachine/state/CommandExecutor.java",
+              "    state.membership().confChangeApplied(done.applied().effective());\n",
               ""));
 
   private Mutants() {}

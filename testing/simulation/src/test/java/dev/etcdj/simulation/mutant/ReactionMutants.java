@@ -1,5 +1,6 @@
 package dev.etcdj.simulation.mutant;
 
+import static dev.etcdj.simulation.mutant.Mutants.CORE;
 import static dev.etcdj.simulation.mutant.Mutants.SERVER;
 
 import java.util.List;
@@ -7,7 +8,7 @@ import java.util.List;
 /// Faults in what members do on their own when disks or connections have trouble.
 final class ReactionMutants {
   private static final String HAND_OVER = SERVER + "cluster/leadership/DiskHandOver.java";
-  private static final String LESSOR = SERVER + "cluster/lease/Lessor.java";
+  private static final String LESSOR = CORE + "lease/Lessor.java";
 
   static final List<Mutant> ALL =
       List.of(
@@ -29,7 +30,7 @@ final class ReactionMutants {
               "return slowWindows > SECONDS;"),
           Mutant.ofSharedCondition(
               "reaction: elect early at every false alarm",
-              SERVER + "consensus/raftnode/LeaderLoss.java",
+              CORE + "consensus/raftnode/LeaderLoss.java",
               "if (falseAlarms < MAX_FALSE_ALARMS) {",
               "if (falseAlarms <= MAX_FALSE_ALARMS) {"),
           Mutant.ofSharedCondition(

@@ -1,7 +1,7 @@
 package dev.etcdj.simulation.mutant;
 
+import static dev.etcdj.simulation.mutant.Mutants.CORE;
 import static dev.etcdj.simulation.mutant.Mutants.RAFT;
-import static dev.etcdj.simulation.mutant.Mutants.SERVER;
 
 import java.util.List;
 
@@ -21,7 +21,7 @@ final class ReadMutants {
               ""),
           Mutant.of(
               "reads: a restarted voter votes at once",
-              SERVER + "consensus/read/ReadLeases.java",
+              CORE + "consensus/read/ReadLeases.java",
               "firstStart ? 0 : MAX_PROMISE_NANOS",
               "0"),
           Mutant.of(
