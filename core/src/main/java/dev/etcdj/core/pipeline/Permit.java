@@ -1,5 +1,7 @@
 package dev.etcdj.core.pipeline;
 
+import dev.etcdj.proto.status.EtcdException;
+
 /// The capacity that one open call holds. All methods run on the call's event loop. A policy that
 /// needs the capacity back may end the call at any time.
 public interface Permit {

@@ -3,6 +3,7 @@ package dev.etcdj.core.pipeline;
 import dev.etcdj.core.consensus.propose.Proposal;
 import dev.etcdj.core.statemachine.auth.AuthInfo;
 import dev.etcdj.core.statemachine.state.ApplyResult;
+import dev.etcdj.proto.status.EtcdException;
 import org.jspecify.annotations.Nullable;
 
 /// The permit of a unary call. The [Pipeline] calls the methods in the order of their declaration.

@@ -19,8 +19,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /// Guarantee: `core` alone, with a policy that admits everything, serves a put, a linearizable
-// range
-/// and a watch. Method: three [Node]s on one thread, with a clock and a network that the test
+/// range and a watch. Method: three [Node]s on one thread, with a clock and a network that the test
 /// controls. Member 1 leads.
 class NodeClusterTest {
   private static final ByteString KEY = ByteString.copyFromUtf8("key");

@@ -1,5 +1,7 @@
 /// Decides whether the member has capacity for a call, for every transport.
 ///
+/// This package holds the limiters, and `policy` gives each call a permit that uses them.
+///
 /// Read in this order: [dev.etcdj.server.admission.Admission] (all decisions),
 /// [dev.etcdj.server.admission.Account] (what one call holds),
 /// [dev.etcdj.server.admission.Flow] and [dev.etcdj.server.admission.FairQueue] (whose turn it is),

@@ -1,10 +1,10 @@
 /// Runs the tasks that a live member or the leader starts by itself.
 ///
-/// Each package holds one task: `lease` (expiry and renewal), `reconfig` (membership changes),
-/// `join` (entering a cluster), `version` (the cluster version), `corruption` (comparing stores),
-/// `leadership` (transfers for disks and priorities), `capacity` (index shares and watch backlogs),
-/// `health` (which members can serve) and `compactor` (automatic compaction). They run on the
-/// thread `timers`, and reach the other members through the room `consensus`.
+/// Each package holds one task: `reconfig` (membership changes), `join` (entering a cluster),
+/// `version` (the cluster version), `corruption` (comparing stores), `leadership` (transfers for
+/// disks and priorities), `capacity` (index shares and watch backlogs), `health` (which members can
+/// serve) and `compactor` (automatic compaction). They run on the thread `timers`, and reach the
+/// other members through the room `consensus`. Leases are in `core`.
 ///
 /// An automatic reaction helps when one member has a condition. It must do no harm when all members
 /// have it, or when it comes and goes. Each class has its own constants.

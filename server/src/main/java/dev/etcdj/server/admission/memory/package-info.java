@@ -3,7 +3,6 @@
 /// Read in this order: [dev.etcdj.server.admission.memory.ProcessMemory] (what the process may
 /// have), [dev.etcdj.server.admission.memory.MemoryBudget] (the reserves),
 /// [dev.etcdj.server.admission.memory.MemoryPool] (the rest, which all clients share).
-/// [dev.etcdj.server.admission.memory.ByteCount] holds a queue to its reserve.
 @NullMarked
 package dev.etcdj.server.admission.memory;
 

@@ -3,6 +3,7 @@ package dev.etcdj.server.admission.policy;
 import dev.etcdj.core.pipeline.CallLifecycle;
 import dev.etcdj.core.pipeline.Permit;
 import dev.etcdj.proto.check.OwnedBy;
+import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.proto.status.RpcError;
 import dev.etcdj.server.admission.Account;
 import dev.etcdj.server.admission.Admission;

@@ -2,6 +2,7 @@ package dev.etcdj.server.admission.policy;
 
 import dev.etcdj.core.pipeline.Call;
 import dev.etcdj.core.pipeline.StoreRead;
+import dev.etcdj.core.pipeline.StreamPermit;
 import dev.etcdj.core.pipeline.UnaryCall;
 import dev.etcdj.core.refusal.RefusalReason;
 import dev.etcdj.core.statemachine.auth.AuthInfo;

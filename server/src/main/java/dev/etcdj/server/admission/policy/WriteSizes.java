@@ -20,6 +20,7 @@ import dev.etcdj.proto.etcdserverpb.DeleteRangeRequest;
 import dev.etcdj.proto.etcdserverpb.PutRequest;
 import dev.etcdj.proto.etcdserverpb.RequestOp;
 import dev.etcdj.proto.etcdserverpb.TxnRequest;
+import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.server.admission.Admission;
 import dev.etcdj.server.admission.memory.SizeLimits;
 import java.util.List;

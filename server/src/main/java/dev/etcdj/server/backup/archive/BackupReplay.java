@@ -19,8 +19,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 
 /// Applies entries to a store that holds a snapshot, with the decoder and the [CommandExecutor] of
-// a
-/// member. It skips configuration changes, because a restored cluster has its own members.
+/// a member. It skips configuration changes, because a restored cluster has its own members.
 public final class BackupReplay implements AutoCloseable {
   private static final int COMPACTION_BATCH = 1_000;
 

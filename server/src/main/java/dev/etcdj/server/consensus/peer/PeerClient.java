@@ -1,5 +1,6 @@
 package dev.etcdj.server.consensus.peer;
 
+import dev.etcdj.core.consensus.peer.PeerCalls;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
 import io.netty.handler.codec.http.DefaultFullHttpRequest;

@@ -10,7 +10,7 @@
 ///
 /// Other calls go through [PeerClient], which takes all URLs of a member. `UrlOrder` ranks them,
 /// and [Dialer] connects to the first that accepts. `CallQueues` and `IdleConnections` make the
-/// calls share a few connections. [MemberCalls] encodes etcd-j's own calls.
+/// calls share a few connections. `MemberCalls`, in `core`, encodes etcd-j's own calls.
 ///
 /// | thread | does | may block on |
 /// |---|---|---|
