@@ -24,8 +24,8 @@ import org.junit.jupiter.params.provider.FieldSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /// Guarantee: `docs/architecture` has a page a module, with its dependencies as the compiled
-/// classes have them, without a cycle. No way in the tour enters a room of the server
-/// twice. `-Drewrite=true` rewrites the generated sections:
+/// classes have them, without a cycle. The steps of the tour follow those dependencies.
+/// `-Drewrite=true` rewrites the generated sections:
 /// `mvn verify -pl testing/architecture -am -Dtest=ArchitecturePictureTest -Drewrite=true
 /// -Dsurefire.failIfNoSpecifiedTests=false`
 class ArchitecturePictureTest {
@@ -37,6 +37,7 @@ class ArchitecturePictureTest {
           "raft",
           "wal",
           "mvcc",
+          "core",
           "server",
           "client",
           "etcdctl",
@@ -45,9 +46,13 @@ class ArchitecturePictureTest {
           "containers");
 
   private static final List<String> WITH_PACKAGES =
-      List.of("raft", "wal", "mvcc", "server", "client", "etcdctl");
+      List.of("raft", "wal", "mvcc", "core", "server", "client", "etcdctl");
 
-  private static final List<String> WAYS = List.of("A put", "A watch event", "A JSON gateway call");
+  private static final List<String> WAYS =
+      List.of("A put", "A watch event", "A gRPC call", "A JSON gateway call");
+
+  /// These return to the pipeline after a wait.
+  private static final List<String> WAYS_WITH_A_WAIT = List.of("A linearizable range");
 
   /// A numbered step of the tour: the room or module that it names, and its text.
   private static final Pattern STEP =
@@ -55,7 +60,7 @@ class ArchitecturePictureTest {
 
   private static final Pattern REFERENCE = Pattern.compile("\\[`[\\w.]+`]");
 
-  /// @param room `server/<room>`, or the name of another module
+  /// @param room `core/<package>`, `server/<room>`, or the name of another module
   /// @param linkedRooms the rooms of the classes that the step links to, in order
   private record Step(String room, List<String> linkedRooms) {}
 
@@ -90,7 +95,7 @@ class ArchitecturePictureTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"raft", "wal", "mvcc", "server", "client", "etcdctl", "etcdutl"})
+  @ValueSource(strings = {"raft", "wal", "mvcc", "core", "server", "client", "etcdctl", "etcdutl"})
   void packagesHaveNoCycle(String module) {
     assertEquals(List.of(), PackageGraph.ofPackages(CLASSES, module).cycles());
   }
@@ -115,9 +120,12 @@ class ArchitecturePictureTest {
   void eachModuleHasAPageWithItsDiagram(String module) throws IOException {
     String folder = module.startsWith("etcd") ? module + "-j" : module;
     PackageGraph packages = PackageGraph.ofPackages(CLASSES, module);
+    if (module.equals("core")) {
+      assertShows("core.md", rooms(module, "package", ArchitectureTest.CORE_PACKAGES, packages));
+      return;
+    }
     if (module.equals("server")) {
-      assertShows(
-          "server.md", PackageGraph.ofRooms(CLASSES, module).draw("room") + rooms(packages));
+      assertShows("server.md", rooms(module, "room", ArchitectureTest.ROOMS, packages));
       return;
     }
     assertShows(
@@ -134,6 +142,13 @@ class ArchitecturePictureTest {
     assertEquals(List.of(), rooms.cycles());
   }
 
+  @Test
+  void theTopLevelPackagesOfCoreHaveNoCycle() {
+    PackageGraph packages = PackageGraph.ofRooms(CLASSES, "core");
+    assertEquals(Set.copyOf(ArchitectureTest.CORE_PACKAGES), packages.parts());
+    assertEquals(List.of(), packages.cycles());
+  }
+
   @ParameterizedTest
   @FieldSource("WAYS")
   void noWayEntersARoomTwice(String way) throws IOException {
@@ -145,7 +160,7 @@ class ArchitecturePictureTest {
   /// A step starts with a class of its room, and links only to that room and the rooms that it
   /// uses. Of two neighbouring rooms, one uses the other.
   @ParameterizedTest
-  @FieldSource("WAYS")
+  @FieldSource({"WAYS", "WAYS_WITH_A_WAIT"})
   void theWaysFollowTheCode(String way) throws IOException {
     PackageGraph graph = PackageGraph.of(CLASSES, type -> roomOf(type.getPackageName()));
     String previous = null;
@@ -166,21 +181,22 @@ class ArchitecturePictureTest {
     }
   }
 
-  /// Returns `server/<room>` for a package of the server, and the module for any other of ours.
+  /// Returns the module of one of our packages. For `core` and `server` it adds the top-level
+  /// package.
   private static String roomOf(String packageName) {
     String[] names = packageName.split("\\.", -1);
     if (!packageName.startsWith("dev.etcdj.")) {
       return "";
     }
-    return names[2].equals("server") ? "server/" + names[3] : names[2];
+    return names[2].matches("core|server") ? names[2] + "/" + names[3] : names[2];
   }
 
   private static List<Step> steps(String way) throws IOException {
     String page = Files.readString(PAGES.resolve("tour.md"));
-    String heading = "## " + way + "\n";
+    String heading = "### " + way + "\n";
     int start = page.indexOf(heading);
     assertTrue(start >= 0, "the tour has no heading " + heading);
-    int end = page.indexOf("\n## ", start + heading.length());
+    int end = page.indexOf("\n##", start + heading.length());
     return STEP.matcher(page.substring(start, end < 0 ? page.length() : end))
         .results()
         .map(
@@ -202,19 +218,23 @@ class ArchitecturePictureTest {
     return roomOf(target.group(1).replace('/', '.'));
   }
 
-  /// A section for each room of the server, highest first, with the packages inside it.
-  private static String rooms(PackageGraph packages) throws IOException {
-    StringBuilder out = new StringBuilder();
-    for (String room : ArchitectureTest.ROOMS.reversed()) {
-      String info = packageInfo("server", "server", room);
+  /// The diagram of a module's top-level packages, and a section for each, highest first, with the
+  /// packages inside it.
+  ///
+  /// @param noun what the page calls a top-level package
+  private static String rooms(String module, String noun, List<String> order, PackageGraph packages)
+      throws IOException {
+    StringBuilder out = new StringBuilder(PackageGraph.ofRooms(CLASSES, module).draw(noun));
+    for (String room : order.reversed()) {
+      String info = packageInfo(module, module, room);
       out.append("\n### [%s](%s)\n\n%s\n".formatted(room, info, firstSentence(info)));
       List<String> inside =
           packages.parts().stream().filter(name -> name.startsWith(room + "/")).toList();
       if (!inside.isEmpty()) {
-        out.append("\n| package | purpose | uses in this room |\n|---|---|---|\n");
+        out.append("\n| package | purpose | uses in this %s |\n|---|---|---|\n".formatted(noun));
       }
       for (String name : inside) {
-        String link = packageInfo("server", "server", name);
+        String link = packageInfo(module, module, name);
         String used =
             packages.usedBy(name).stream()
                 .filter(other -> other.equals(room) || inside.contains(other))

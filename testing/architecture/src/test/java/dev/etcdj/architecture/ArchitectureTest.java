@@ -1,6 +1,8 @@
 package dev.etcdj.architecture;
 
+import static com.tngtech.archunit.base.DescribedPredicate.not;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAnyPackage;
+import static com.tngtech.archunit.core.domain.properties.HasName.Predicates.nameMatching;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 
@@ -10,6 +12,7 @@ import com.tngtech.archunit.junit.AnalyzeClasses;
 import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchRule;
 import java.util.List;
+import java.util.Map;
 
 /// The dependency direction between modules, and the seams: clock, randomness and files enter
 /// through constructors and are touched only where this list says so. Loosening a rule takes an
@@ -20,13 +23,25 @@ class ArchitectureTest {
     "java..", "javax..", "jdk..", "org.jspecify..", "com.google.errorprone.annotations.."
   };
 
+  /// The top-level packages of `core`, lowest first (ADR 41).
+  static final List<String> CORE_PACKAGES =
+      List.of(
+          "agent",
+          "refusal",
+          "membership",
+          "statemachine",
+          "consensus",
+          "lease",
+          "login",
+          "pipeline",
+          "service",
+          "node");
+
   /// The top-level packages of the server, lowest first (ADR 25).
   static final List<String> ROOMS =
       List.of(
-          "agent",
           "config",
           "membership",
-          "statemachine",
           "durable",
           "transport",
           "admission",
@@ -40,6 +55,20 @@ class ArchitectureTest {
           "embed",
           "main");
 
+  /// The highest package of `core` that the server's lower packages may use. All others may use the
+  /// whole of `core`.
+  private static final Map<String, String> HIGHEST_CORE_PACKAGE =
+      Map.of(
+          "config..", "agent",
+          "membership..", "membership",
+          "durable..", "statemachine",
+          "transport..", "agent",
+          "admission..", "pipeline",
+          "admission.memory..", "statemachine",
+          "admission.quota..", "statemachine",
+          "consensus..", "consensus",
+          "cluster..", "lease");
+
   /// Where real time, randomness, files and threads come in. A room is named without `..`, so that
   /// the packages inside it get no permission from it.
   private static final String[] EDGES = {
@@ -47,7 +76,7 @@ class ArchitectureTest {
     "dev.etcdj.server.main..",
     "dev.etcdj.training..",
     "dev.etcdj.server.observability.logging..",
-    "dev.etcdj.server.agent..",
+    "dev.etcdj.core.agent..",
     "dev.etcdj.client..",
     "dev.etcdj.etcdctl..",
     "dev.etcdj.wal.io.."
@@ -118,6 +147,43 @@ class ArchitectureTest {
                           "org.lmdbjava..",
                           "com.github.luben.zstd..")));
 
+  /// gRPC is on the class path of `core`, because `proto` has the stubs. So the compiler does not
+  /// enforce this rule.
+  @ArchTest
+  static final ArchRule CORE_KNOWS_NO_TRANSPORT_AND_NO_SERVER =
+      classes()
+          .that()
+          .resideInAPackage("dev.etcdj.core..")
+          .should()
+          .onlyDependOnClassesThat(
+              resideInAnyPackage(JDK)
+                  .or(
+                      resideInAnyPackage(
+                          "dev.etcdj.core..",
+                          "dev.etcdj.raft..",
+                          "dev.etcdj.wal..",
+                          "dev.etcdj.mvcc..",
+                          "dev.etcdj.proto..",
+                          "com.google.protobuf..",
+                          "org.slf4j..",
+                          "com.google.gson..",
+                          "com.google.common..",
+                          "at.favre.lib.crypto.bcrypt..",
+                          "org.jctools..")));
+
+  @ArchTest
+  static final ArchRule EVERY_CORE_CLASS_IS_IN_A_LISTED_PACKAGE =
+      classes()
+          .that()
+          .resideInAPackage("dev.etcdj.core..")
+          .should()
+          .resideInAnyPackage(packagesOf("core", CORE_PACKAGES));
+
+  @ArchTest
+  static void a_package_of_core_uses_only_lower_ones(JavaClasses product) {
+    checkOrder(product, "core", CORE_PACKAGES);
+  }
+
   @ArchTest
   static final ArchRule SERVER_KNOWS_NO_CLIENT =
       noClasses()
@@ -143,23 +209,46 @@ class ArchitectureTest {
           .that()
           .resideInAPackage("dev.etcdj.server..")
           .should()
-          .resideInAnyPackage(packagesOf(ROOMS));
+          .resideInAnyPackage(packagesOf("server", ROOMS));
 
   @ArchTest
   static void a_room_uses_only_lower_rooms(JavaClasses product) {
-    for (int room = 0; room < ROOMS.size() - 1; room++) {
+    checkOrder(product, "server", ROOMS);
+  }
+
+  @ArchTest
+  static void a_low_room_uses_only_low_packages_of_core(JavaClasses product) {
+    HIGHEST_CORE_PACKAGE.forEach(
+        (user, highest) ->
+            noClasses()
+                .that()
+                .resideInAPackage("dev.etcdj.server." + user)
+                .should()
+                .dependOnClassesThat()
+                .resideInAnyPackage(packagesOf("core", above(highest, CORE_PACKAGES)))
+                .check(product));
+  }
+
+  private static void checkOrder(JavaClasses product, String module, List<String> order) {
+    for (String name : order.subList(0, order.size() - 1)) {
       noClasses()
           .that()
-          .resideInAnyPackage(packagesOf(ROOMS.subList(room, room + 1)))
+          .resideInAnyPackage(packagesOf(module, List.of(name)))
           .should()
           .dependOnClassesThat()
-          .resideInAnyPackage(packagesOf(ROOMS.subList(room + 1, ROOMS.size())))
+          .resideInAnyPackage(packagesOf(module, above(name, order)))
           .check(product);
     }
   }
 
-  private static String[] packagesOf(List<String> rooms) {
-    return rooms.stream().map(room -> "dev.etcdj.server." + room + "..").toArray(String[]::new);
+  private static List<String> above(String name, List<String> order) {
+    return order.subList(order.indexOf(name) + 1, order.size());
+  }
+
+  private static String[] packagesOf(String module, List<String> names) {
+    return names.stream()
+        .map(name -> "dev.etcdj." + module + "." + name + "..")
+        .toArray(String[]::new);
   }
 
   /// What is served does not depend on how it is asked for, so that another way in needs an
@@ -169,13 +258,10 @@ class ArchitectureTest {
       noClasses()
           .that()
           .resideInAnyPackage(
-              "dev.etcdj.server.api.pipeline..",
+              "dev.etcdj.core..",
               "dev.etcdj.server.api.service..",
               "dev.etcdj.server.admission",
-              "dev.etcdj.server.statemachine.wire..",
-              "dev.etcdj.server.statemachine.auth..",
-              "dev.etcdj.server.consensus.propose..",
-              "dev.etcdj.server.consensus.read..")
+              "dev.etcdj.server.admission.policy..")
           .should()
           .dependOnClassesThat()
           .resideInAnyPackage(
@@ -192,7 +278,11 @@ class ArchitectureTest {
           .resideInAPackage("dev.etcdj.server.transport..")
           .should()
           .dependOnClassesThat()
-          .resideInAnyPackage(packagesOf(List.of("membership", "statemachine", "durable")));
+          .resideInAnyPackage(
+              "dev.etcdj.server.membership..",
+              "dev.etcdj.server.durable..",
+              "dev.etcdj.core.membership..",
+              "dev.etcdj.core.statemachine..");
 
   /// An upgrade of grpc-java can break one package, which has a contract test (ADR 19).
   @ArchTest
@@ -211,24 +301,28 @@ class ArchitectureTest {
       noClasses()
           .that()
           .resideInAnyPackage(
-              "dev.etcdj.server.statemachine.wire..", "dev.etcdj.server.statemachine.auth..")
+              "dev.etcdj.core.statemachine.wire..", "dev.etcdj.core.statemachine.auth..")
           .should()
           .dependOnClassesThat()
           .resideInAnyPackage(
-              "dev.etcdj.server.api.pipeline..",
+              "dev.etcdj.core.pipeline..",
+              "dev.etcdj.core.service..",
               "dev.etcdj.server.api.service..",
-              "dev.etcdj.server.consensus.propose..",
-              "dev.etcdj.server.consensus.read..");
+              "dev.etcdj.core.consensus.propose..",
+              "dev.etcdj.core.consensus.read..");
 
   @ArchTest
   static final ArchRule THE_WAY_INTO_THE_LOG_KNOWS_NO_SERVICE =
       noClasses()
           .that()
           .resideInAnyPackage(
-              "dev.etcdj.server.consensus.propose..", "dev.etcdj.server.consensus.read..")
+              "dev.etcdj.core.consensus.propose..", "dev.etcdj.core.consensus.read..")
           .should()
           .dependOnClassesThat()
-          .resideInAnyPackage("dev.etcdj.server.api.pipeline..", "dev.etcdj.server.api.service..");
+          .resideInAnyPackage(
+              "dev.etcdj.core.pipeline..",
+              "dev.etcdj.core.service..",
+              "dev.etcdj.server.api.service..");
 
   @ArchTest
   static final ArchRule THE_GRPC_ADAPTER_KNOWS_NO_PORT =
@@ -246,7 +340,8 @@ class ArchitectureTest {
           .resideInAPackage("dev.etcdj.server.durable..")
           .should()
           .dependOnClassesThat()
-          .resideInAPackage("dev.etcdj.server.consensus.peer..");
+          .resideInAnyPackage(
+              "dev.etcdj.core.consensus.peer..", "dev.etcdj.server.consensus.peer..");
 
   @ArchTest
   static final ArchRule CLIENTS_KNOW_NO_SERVER =
@@ -256,7 +351,11 @@ class ArchitectureTest {
           .should()
           .dependOnClassesThat()
           .resideInAnyPackage(
-              "dev.etcdj.server..", "dev.etcdj.mvcc..", "dev.etcdj.wal..", "dev.etcdj.raft..");
+              "dev.etcdj.server..",
+              "dev.etcdj.core..",
+              "dev.etcdj.mvcc..",
+              "dev.etcdj.wal..",
+              "dev.etcdj.raft..");
 
   /// `undo` is the only command of etcdutl-j that calls a cluster (ADR 10).
   @ArchTest
@@ -335,7 +434,9 @@ class ArchitectureTest {
       noClasses()
           .that()
           .resideInAnyPackage(
-              "dev.etcdj.server.api.pipeline..",
+              "dev.etcdj.core.pipeline..",
+              "dev.etcdj.core.service..",
+              "dev.etcdj.server.admission.policy..",
               "dev.etcdj.server.api.service..",
               "dev.etcdj.server.cluster.corruption..",
               "dev.etcdj.server.durable..")
@@ -343,10 +444,13 @@ class ArchitectureTest {
           .callMethod(Thread.class, "ofVirtual");
 
   @ArchTest
-  static final ArchRule CORE_MAKES_NO_THREADS =
+  static final ArchRule BELOW_THE_SERVER_ONLY_AGENTS_MAKE_THREADS =
       noClasses()
           .that()
-          .resideInAnyPackage("dev.etcdj.raft..", "dev.etcdj.wal..", "dev.etcdj.mvcc..")
+          .resideInAnyPackage(
+              "dev.etcdj.raft..", "dev.etcdj.wal..", "dev.etcdj.mvcc..", "dev.etcdj.core..")
+          .and()
+          .resideOutsideOfPackage("dev.etcdj.core.agent..")
           .should()
           .dependOnClassesThat()
           .haveFullyQualifiedName("java.util.concurrent.Executors")
@@ -356,6 +460,29 @@ class ArchitectureTest {
           .callMethod(Thread.class, "ofPlatform")
           .orShould()
           .callMethod(Thread.class, "ofVirtual");
+
+  /// A service gets capacity through its call's permit (ADR 41). Outside `admission`, only the
+  /// assembly and the adapters use the limiters. The excepted classes describe the load, report it
+  /// or start a thread.
+  @ArchTest
+  static final ArchRule ONLY_ADMISSION_USES_THE_LIMITERS =
+      noClasses()
+          .that()
+          .resideOutsideOfPackages(
+              "dev.etcdj.server.admission..",
+              "dev.etcdj.server.member..",
+              "dev.etcdj.server.api.service",
+              "dev.etcdj.server.api.grpc..",
+              "dev.etcdj.server.api.gateway..",
+              // The adapter for the nested calls of locks and elections.
+              "dev.etcdj.server.api.service.lock..")
+          .should()
+          .dependOnClassesThat(
+              resideInAnyPackage("dev.etcdj.server.admission..")
+                  .and(
+                      not(
+                          nameMatching(
+                              ".*\\.(Flow|Backlog|RequestClass|ServingState|Shedding|PrefixQuotas(\\$Use)?|WorkerThreads)"))));
 
   /// Calls use the pool through their accounts, which give everything back when they are closed.
   @ArchTest

@@ -180,7 +180,7 @@ class DocumentationTest {
     String code = Files.readString(source);
     return source.endsWith(name.group(1) + ".java")
         && (name.group(2) == null
-            || !find("(?m)^(  \\w[^=(\n]*| {4}(?!return)\\w+) " + name.group(2) + "\\b", code)
+            || !find("(?m)^(  [\\w<][^=(\n]*| {4}(?!return)\\w+) " + name.group(2) + "\\b", code)
                 .isEmpty());
   }
 

@@ -26,7 +26,7 @@ import java.util.TreeSet;
 class StructureTest {
   /// Modules whose packages form no circle.
   private static final List<String> WITHOUT_CIRCLES =
-      List.of("client", "wal", "raft", "mvcc", "server", "etcdctl", "etcdutl");
+      List.of("client", "wal", "raft", "mvcc", "core", "server", "etcdctl", "etcdutl");
 
   @ArchTest
   static void packages_form_no_circle(JavaClasses product) {
