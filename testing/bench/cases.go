@@ -99,6 +99,7 @@ var cases = []Case{
 	{Name: "handshake", About: "TLS handshake, 4 clients", Run: handshakes, Fresh: true, Secure: true, MaxCost: 1},
 	{Name: "lists", About: "8 clients list 10,000 keys of 10 KB", Run: bigLists, Fresh: true, Wanted: map[string]Bound{
 		"RSS growth at peak": {Max: 512}, "list longest by median": {Max: 20}, "server CPU per list": {1, true}}},
+	{Name: "uncached", About: "pages of 20 keys beside lists, from an evicted store", Run: uncachedPages, Fresh: true},
 	{Name: "unread", About: "one client never reads a list of 100 MB, 4 do", Run: unreadList, Fresh: true, Wanted: map[string]Bound{
 		"list median beside it by alone": {Max: 1.2}}},
 	{Name: "late", About: "100 watchers start 200,000 revisions behind", Run: lateWatchers, Fresh: true, Wanted: map[string]Bound{

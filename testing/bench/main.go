@@ -147,7 +147,7 @@ func parse() (o options, err error) {
 	finish := o.register(flag.CommandLine)
 	flag.Lookup("rounds").Usage += fmt.Sprintf("; without this flag, failover has %d rounds and cases on new clusters have %d", failoverRounds, startRounds)
 	flag.IntVar(&o.failovers, "failovers", 1, "how often the leader fails in each way, in each round of the case failover")
-	flag.IntVar(&o.storeMB, "store-mb", 2000, "megabytes of values in the cases defrag and snapshot")
+	flag.IntVar(&o.storeMB, "store-mb", 2000, "megabytes of values in the cases defrag, snapshot and uncached")
 	flag.StringVar(&o.markdown, "markdown", "", "`file` to write all figures to as Markdown")
 	flag.Parse()
 
