@@ -4,7 +4,6 @@ import dev.etcdj.core.consensus.peer.PeerCalls;
 import dev.etcdj.core.consensus.propose.Timers;
 import dev.etcdj.core.consensus.raftnode.RaftLoop;
 import dev.etcdj.core.consensus.raftnode.RaftView;
-import dev.etcdj.core.consensus.read.CommittedWait;
 import dev.etcdj.core.lease.LeadershipCheck;
 import dev.etcdj.core.lease.LeaseCheckpointer;
 import dev.etcdj.core.lease.LeaseExpirer;
@@ -37,7 +36,7 @@ final class LeaseTasks {
         new LocalLeader(
             machine.lessor(),
             leadership,
-            new CommittedWait(raft, machine.appliedWaits(), machine.timers()),
+            machine.committedWait(),
             config.requests().fastKeepAlive());
     this.renewals =
         new LeaseRenewals(
