@@ -111,7 +111,6 @@ final class MemberParts {
       MemberLifecycle lifecycle)
       throws StartException {
     Deferred<MemberCore> laterCore = new Deferred<>();
-    Deferred<SnapshotTaker> laterTaker = new Deferred<>();
     Deferred<VersionMonitor> laterVersions = new Deferred<>();
     Deferred<GrpcServices> laterServices = new Deferred<>();
     Runnable onRemoved = () -> lifecycle.failAsRemoved(laterCore.get().machine().timers());
@@ -156,13 +155,10 @@ final class MemberParts {
     backendEvents.onCommit(memberMetrics::committed);
 
     // The peer transport and the core.
-    this.snapshots =
-        new SnapshotTransfers(snapshotFolder, snapshotFiles, laterTaker, memberMetrics, nanoClock);
     this.transport =
         new HttpPeerTransport(
             new PeerIdentity(
                 self, clusterId, Version.ETCD, Urls.texts(config.identity().peerUrls())),
-            new PeerLink(laterCore, snapshots),
             metrics.network(),
             dialer,
             nanoClock,
@@ -209,7 +205,9 @@ final class MemberParts {
         .pacer()
         .yieldTo(() -> raft.hasWaitingWrites(machine.applier().appliedIndex()));
     SnapshotTaker taker = new SnapshotTaker(machine.applyLoop(), machine.state());
-    laterTaker.set(taker);
+    this.snapshots =
+        new SnapshotTransfers(snapshotFolder, snapshotFiles, taker, memberMetrics, nanoClock);
+    transport.start(new PeerLink(core, snapshots));
     this.versionMonitor =
         new VersionMonitor(
             machine.membership(),
@@ -290,9 +288,9 @@ final class MemberParts {
             new ConnectionLimit("peer", shares.peers(), metrics.connections("peer")),
             transport,
             machine.membership(),
-            versions);
+            versions,
+            core.health()::possibleReplicas);
     core.addPeerRoutes(peerServer::answer);
-    peerServer.countReplicasBy(core.health()::possibleReplicas);
     StoreAccess access =
         new StoreAccess(machine.membership(), transport::activeSince, observers::peerRequest);
     PeerRoutes.serve(peerServer, raft, machine, taker, operations, snapshotFolder, access);

@@ -11,34 +11,33 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Supplier;
 
 /// Passes the events of the peer transport to the core and to the snapshot transfers.
-record PeerLink(Supplier<MemberCore> core, SnapshotTransfers snapshots) implements PeerEvents {
+record PeerLink(MemberCore core, SnapshotTransfers snapshots) implements PeerEvents {
   @Override
   public int received(List<Message> messages) {
-    return core.get().receive(messages);
+    return core.receive(messages);
   }
 
   @Override
   public void unreachable(long id) {
-    core.get().raft().reportUnreachable(id);
+    core.raft().reportUnreachable(id);
   }
 
   @Override
   public void gone(long id) {
-    core.get().raft().reportGone(id);
+    core.raft().reportGone(id);
   }
 
   @Override
   public void snapshotSent(long id, boolean failed) {
-    core.get().raft().reportSnapshot(id, failed);
+    core.raft().reportSnapshot(id, failed);
   }
 
   @Override
   public void receiveSnapshot(long index, InputStream contents) throws IOException {
-    StateMachine machine = core.get().machine();
-    core.get().health().faults().snapshotBegan(index);
+    StateMachine machine = core.machine();
+    core.health().faults().snapshotBegan(index);
     try {
       // It could not be installed, and its file would take the space that the member waits for.
       var space = machine.space();
@@ -47,7 +46,7 @@ record PeerLink(Supplier<MemberCore> core, SnapshotTransfers snapshots) implemen
       }
       snapshots.receive(index, contents);
     } finally {
-      core.get().health().faults().snapshotEnded();
+      core.health().faults().snapshotEnded();
     }
   }
 
@@ -65,12 +64,12 @@ record PeerLink(Supplier<MemberCore> core, SnapshotTransfers snapshots) implemen
   /// stranger, such as a replica from before a restore that has given this member an old ID again.
   @Override
   public boolean believesRemovalBy(long id) {
-    Member peer = core.get().machine().membership().member(id);
+    Member peer = core.machine().membership().member(id);
     return peer == null || !peer.learner() || peer.started();
   }
 
   @Override
   public void removedFromCluster() {
-    core.get().fence().raise(Fence.Mark.REMOVED);
+    core.fence().raise(Fence.Mark.REMOVED);
   }
 }

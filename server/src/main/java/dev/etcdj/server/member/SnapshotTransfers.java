@@ -16,23 +16,23 @@ import java.util.function.Supplier;
 record SnapshotTransfers(
     Path folder,
     SnapshotFiles files,
-    Supplier<SnapshotTaker> taker,
+    SnapshotTaker taker,
     MemberMetrics metrics,
     LongSupplier nanoClock) {
 
   /// Opens a snapshot of the applied state, for a client that saves a backup.
   CompletableFuture<SnapshotSource> open() {
-    return timed(() -> taker.get().takeToSave(folder, SnapshotTransfers::startWalk));
+    return timed(() -> taker.takeToSave(folder, SnapshotTransfers::startWalk));
   }
 
   /// Opens one for a follower.
   CompletableFuture<SnapshotSource> openForFollower() {
-    return timed(() -> taker.get().takeToSend(folder, SnapshotTransfers::startWalk));
+    return timed(() -> taker.takeToSend(folder, SnapshotTransfers::startWalk));
   }
 
   /// Opens one with compressed values, for a follower that runs etcd-j.
   CompletableFuture<SnapshotSource> openPacked() {
-    return timed(() -> taker.get().takeToSendPacked(folder, SnapshotTransfers::startWalk));
+    return timed(() -> taker.takeToSendPacked(folder, SnapshotTransfers::startWalk));
   }
 
   private CompletableFuture<SnapshotSource> timed(

@@ -6,6 +6,7 @@ import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Objects;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -19,8 +20,16 @@ public final class HttpPeerTransport implements PeerTransport, AutoCloseable {
   static final int MAX_REMOTES = 64;
 
   private static final Logger LOG = LoggerFactory.getLogger(HttpPeerTransport.class);
-  private final PeerContext context;
-  private final SnapshotSender snapshots;
+  private final PeerIdentity identity;
+  private final PeerMetrics metrics;
+  private final Dialer dialer;
+  private final PeerClient client;
+  private final LongSupplier nanoClock;
+  private final InstantSource wallClock;
+
+  // Set by start(), before any other thread uses the transport.
+  private @Nullable PeerContext context;
+  private @Nullable SnapshotSender snapshots;
 
   // Replaced as a whole under the lock; read without it by the raft loop. A linear search beats a
   // map of boxed ids for the handful of members a cluster has.
@@ -32,32 +41,36 @@ public final class HttpPeerTransport implements PeerTransport, AutoCloseable {
   /// @param wallClock told to peers that probe, compared with theirs
   public HttpPeerTransport(
       PeerIdentity identity,
-      PeerEvents events,
       PeerMetrics metrics,
       Dialer dialer,
       LongSupplier nanoClock,
       InstantSource wallClock) {
-    this.context =
-        new PeerContext(
-            new ClusterMismatches(identity, metrics, nanoClock),
-            identity,
-            events,
-            metrics,
-            dialer,
-            new PeerClient(dialer),
-            nanoClock,
-            wallClock);
-    this.snapshots = new SnapshotSender(context);
+    this.identity = identity;
+    this.metrics = metrics;
+    this.dialer = dialer;
+    this.client = new PeerClient(dialer);
+    this.nanoClock = nanoClock;
+    this.wallClock = wallClock;
   }
 
-  /// What the receiving side shares with this.
+  /// Call it once, before a peer is added and before the [PeerServer] is built. The receiver of
+  /// `events` sends through this transport, so it cannot be a parameter of the constructor.
+  public void start(PeerEvents events) {
+    ClusterMismatches mismatches = new ClusterMismatches(identity, metrics, nanoClock);
+    context =
+        new PeerContext(
+            mismatches, identity, events, metrics, dialer, client, nanoClock, wallClock);
+    snapshots = new SnapshotSender(context);
+  }
+
+  /// What the receiving side shares with the sending side.
   PeerContext context() {
-    return context;
+    return Objects.requireNonNull(context, "the transport has not started");
   }
 
   /// The client for other calls to peers, on the same connections.
   public PeerClient client() {
-    return context.client();
+    return client;
   }
 
   @Override
@@ -75,7 +88,7 @@ public final class HttpPeerTransport implements PeerTransport, AutoCloseable {
         case Message.InstallSnapshot snapshot -> {
           RemotePeer peer = find(snapshot.to());
           if (peer != null) {
-            snapshots.send(peer, snapshot);
+            Objects.requireNonNull(snapshots).send(peer, snapshot);
           }
         }
         case Message.Remote remote -> {
@@ -96,12 +109,12 @@ public final class HttpPeerTransport implements PeerTransport, AutoCloseable {
 
   @Override
   public synchronized void addPeer(long id, List<String> urls) {
-    if (closed || id == context.identity().self()) {
+    if (closed || id == identity.self()) {
       return;
     }
     RemotePeer peer = find(id);
     if (peer == null) {
-      peer = new RemotePeer(id, urls, context);
+      peer = new RemotePeer(id, urls, context());
       add(peer);
     } else {
       peer.urls().replace(urls);
@@ -109,7 +122,7 @@ public final class HttpPeerTransport implements PeerTransport, AutoCloseable {
     if (!peer.isMember()) {
       peer.join();
       LOG.atInfo()
-          .addKeyValue("local-member-id", Long.toHexString(context.identity().self()))
+          .addKeyValue("local-member-id", Long.toHexString(identity.self()))
           .addKeyValue("remote-peer-id", Long.toHexString(id))
           .addKeyValue("remote-peer-urls", urls)
           .log("added remote peer");
@@ -118,12 +131,12 @@ public final class HttpPeerTransport implements PeerTransport, AutoCloseable {
 
   /// Remembers a sender that is no member, so that it can be answered (CLUS-113).
   synchronized void addRemote(long id, List<String> urls) {
-    if (closed || id == context.identity().self() || find(id) != null) {
+    if (closed || id == identity.self() || find(id) != null) {
       return;
     }
     long remotes = Arrays.stream(peers).filter(peer -> !peer.isMember()).count();
     if (remotes < MAX_REMOTES) {
-      add(new RemotePeer(id, urls, context));
+      add(new RemotePeer(id, urls, context()));
     }
   }
 
@@ -134,7 +147,7 @@ public final class HttpPeerTransport implements PeerTransport, AutoCloseable {
       if (peer.id() == id) {
         peer.stop();
         LOG.atInfo()
-            .addKeyValue("local-member-id", Long.toHexString(context.identity().self()))
+            .addKeyValue("local-member-id", Long.toHexString(identity.self()))
             .addKeyValue("removed-remote-peer-id", Long.toHexString(id))
             .log("removed remote peer");
       } else {

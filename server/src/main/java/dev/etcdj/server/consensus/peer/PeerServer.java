@@ -41,17 +41,16 @@ public final class PeerServer implements AutoCloseable {
   private final Router router = new Router();
   private final List<Listener> listeners = new ArrayList<>();
 
-  // Set before the server listens.
-  private IntSupplier replicas = () -> 0;
-
   /// @param limit of the connections on all URLs together
-  /// @param transport takes over the streams that peers open
+  /// @param transport a started transport, which takes over the streams that peers open
+  /// @param replicas returns the value of [#REPLICAS]
   public PeerServer(
       EventLoops loops,
       ConnectionLimit limit,
       HttpPeerTransport transport,
       Membership membership,
-      Versions versions) {
+      Versions versions,
+      IntSupplier replicas) {
     this.loops = loops;
     this.limit = limit;
     this.readTimeoutNanos = transport.context().dialer().timeouts().readNanos();
@@ -67,11 +66,6 @@ public final class PeerServer implements AutoCloseable {
           return CompletableFuture.completedFuture(
               count == 0 ? reply : reply.with(REPLICAS, Integer.toString(count)));
         });
-  }
-
-  /// Sets the source of [#REPLICAS].
-  public void countReplicasBy(IntSupplier count) {
-    replicas = count;
   }
 
   /// Serves one more path, with bodies of up to 64 KiB (LIM-65). The handler runs on an event loop

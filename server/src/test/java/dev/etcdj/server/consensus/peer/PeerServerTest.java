@@ -318,7 +318,8 @@ class PeerServerTest {
                 new ConnectionLimit("peer", 100, ConnectionCounts.NONE),
                 member.transport,
                 member.membership(),
-                member.versions())) {
+                member.versions(),
+                () -> 0)) {
       IOException failure =
           assertThrows(
               IOException.class,

@@ -88,7 +88,8 @@ class PeerTlsTest {
             new ConnectionLimit("peer", 100, ConnectionCounts.NONE),
             member.transport,
             member.membership(),
-            member.versions())) {
+            member.versions(),
+            () -> 0)) {
       InetSocketAddress address =
           (InetSocketAddress)
               server

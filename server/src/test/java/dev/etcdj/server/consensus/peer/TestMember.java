@@ -71,18 +71,19 @@ final class TestMember implements PeerEvents, AutoCloseable {
     this.transport =
         new HttpPeerTransport(
             new PeerIdentity(id, CLUSTER, "3.7.1", List.of("http://127.0.0.1:" + port)),
-            this,
             PeerMetrics.NONE,
             new Dialer(loops, tls, PeerTimeouts.connecting(2_000), null),
             System::nanoTime,
             InstantSource.system());
+    transport.start(this);
     this.server =
         new PeerServer(
             loops,
             new ConnectionLimit("peer", 100, ConnectionCounts.NONE),
             transport,
             membership(),
-            new TestVersions());
+            new TestVersions(),
+            () -> 0);
     try {
       SocketAddress address =
           server

@@ -126,18 +126,19 @@ final class RealPair implements PeerPair {
       transport =
           new HttpPeerTransport(
               new PeerIdentity(id, CLUSTER, Version.ETCD, List.of()),
-              this,
               PeerMetrics.NONE,
               new Dialer(loops, tls, new PeerTimeouts(2_000, TIMEOUT_NANOS, TIMEOUT_NANOS), null),
               System::nanoTime,
               InstantSource.system());
+      transport.start(this);
       server =
           new PeerServer(
               loops,
               new ConnectionLimit("peer", 1_000, ConnectionCounts.NONE),
               transport,
               new Cluster(id, CLUSTER, List.of()),
-              new Fixed(Version.ETCD, null, null));
+              new Fixed(Version.ETCD, null, null),
+              () -> 0);
       var points = ListenPoint.of(List.of(URI.create("http://127.0.0.1:0")));
       int port = ((InetSocketAddress) server.listen(points, tls).getFirst()).getPort();
       while (urls.size() < 2) {
