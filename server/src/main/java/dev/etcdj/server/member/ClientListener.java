@@ -2,6 +2,7 @@ package dev.etcdj.server.member;
 
 import dev.etcdj.server.admission.RequestMemory;
 import dev.etcdj.server.api.gateway.Gateway;
+import dev.etcdj.server.api.grpc.GrpcHealth;
 import dev.etcdj.server.api.grpc.GrpcServices;
 import dev.etcdj.server.api.service.Services;
 import dev.etcdj.server.api.service.maintenance.StatusReporter;
@@ -51,6 +52,7 @@ final class ClientListener implements AutoCloseable {
   private final ServerConfig config;
   private final Tls tls;
   private final GrpcServices services;
+  private final GrpcHealth grpcHealth;
   private final Metrics metrics;
   private final List<ServerStreamTracer.Factory> tracers;
   private final ConnectionLimit connections;
@@ -76,6 +78,7 @@ final class ClientListener implements AutoCloseable {
       Tls tls,
       Services rpcs,
       GrpcServices services,
+      GrpcHealth grpcHealth,
       StatusReporter status,
       Versions versions,
       Metrics metrics,
@@ -89,6 +92,7 @@ final class ClientListener implements AutoCloseable {
     this.connections = connections;
     this.probes = new ConnectionLimit("metrics", MAX_PROBES, metrics.connections("metrics"));
     this.services = services;
+    this.grpcHealth = grpcHealth;
     this.metrics = metrics;
     this.tracers = tracers;
     this.memory = rpcs.admission().requests();
@@ -143,7 +147,7 @@ final class ClientListener implements AutoCloseable {
     }
     metrics.grpc().serve(services.definitions());
     boolean alone = config.http().urls().isEmpty();
-    services.setServing(true);
+    grpcHealth.setServing(true);
     ClientPort opened =
         ClientPort.serve(
             loops,

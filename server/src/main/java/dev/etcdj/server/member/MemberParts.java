@@ -18,6 +18,7 @@ import dev.etcdj.server.admission.memory.MemoryPool;
 import dev.etcdj.server.admission.policy.BigReads;
 import dev.etcdj.server.admission.policy.OverloadControl;
 import dev.etcdj.server.admission.quota.PrefixQuotas;
+import dev.etcdj.server.api.grpc.GrpcHealth;
 import dev.etcdj.server.api.grpc.GrpcServices;
 import dev.etcdj.server.api.login.Logins;
 import dev.etcdj.server.api.login.TokenOptions;
@@ -93,7 +94,7 @@ final class MemberParts {
   final VersionMonitor versionMonitor;
   final MemberChanges changes;
   private final SnapshotTransfers snapshots;
-  final GrpcServices services;
+  final GrpcHealth grpcHealth = new GrpcHealth();
   private final BackupOperations backupCalls;
   final @Nullable QuotaFileWatcher quotaFile;
   final PeerServer peerServer;
@@ -112,7 +113,6 @@ final class MemberParts {
       throws StartException {
     Deferred<MemberCore> laterCore = new Deferred<>();
     Deferred<VersionMonitor> laterVersions = new Deferred<>();
-    Deferred<GrpcServices> laterServices = new Deferred<>();
     Runnable onRemoved = () -> lifecycle.failAsRemoved(laterCore.get().machine().timers());
 
     // Storage. A member without data asks its peers first.
@@ -221,7 +221,7 @@ final class MemberParts {
     // The client services.
     Credentials credentials = credentials(config, tokens, machine, slowWork, nanoClock);
     Consumer<Boolean> setServing =
-        serving -> laterServices.get().setServing(serving && !lifecycle.isClosed());
+        serving -> grpcHealth.setServing(serving && !lifecycle.isClosed());
     PrefixQuotas quotas = new PrefixQuotas(() -> machine.state().kv().usage(), nanoClock);
     OverloadControl overload =
         core.overloadControl(
@@ -252,8 +252,7 @@ final class MemberParts {
                 Defragmentations.of(config, machine, metrics, setServing, nanoClock),
                 snapshots::open));
     StatusReporter status = operations.status();
-    this.services = new GrpcServices(operations, metrics.grpc()::sentAlong);
-    laterServices.set(services);
+    GrpcServices services = new GrpcServices(operations, grpcHealth, metrics.grpc()::sentAlong);
     this.backupCalls = operations.backup();
     InspectOperations inspect = operations.inspect();
     this.quotaFile =
@@ -303,6 +302,7 @@ final class MemberParts {
             certificates.clients(),
             operations,
             services,
+            grpcHealth,
             status,
             versions,
             metrics,
@@ -312,7 +312,7 @@ final class MemberParts {
                 Math.min(shares.clients(), memory.clientConnections()),
                 new PooledConnections(memory.pool(), metrics.connections("client"))),
             peerLoops);
-    core.health().onShedding(services::setShedding);
+    core.health().onShedding(grpcHealth::setShedding);
     core.health().onShedding(clients::setShedding);
     clients.whenLost(lifecycle::fail);
     peerLoops.whenLost(lifecycle::fail);

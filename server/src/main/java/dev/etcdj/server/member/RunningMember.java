@@ -349,7 +349,7 @@ public final class RunningMember implements AutoCloseable {
     if (parts.quotaFile != null) {
       parts.quotaFile.close();
     }
-    parts.services.setServing(false);
+    parts.grpcHealth.setServing(false);
     parts.core.health().stopping();
     if (!lifecycle.hasFailed()) {
       ShutdownTransfer.run(raft, machine.membership(), config.timing());

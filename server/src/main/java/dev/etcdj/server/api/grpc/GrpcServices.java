@@ -3,18 +3,10 @@ package dev.etcdj.server.api.grpc;
 import dev.etcdj.core.pipeline.Operation;
 import dev.etcdj.server.api.service.Services;
 import dev.etcdj.server.transport.grpcnetty.PackedMessages;
-import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
-import io.grpc.Metadata;
-import io.grpc.ServerCall;
-import io.grpc.ServerCallHandler;
-import io.grpc.ServerInterceptor;
 import io.grpc.ServerInterceptors;
 import io.grpc.ServerMethodDefinition;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.ServiceDescriptor;
-import io.grpc.Status;
-import io.grpc.health.v1.HealthCheckResponse.ServingStatus;
-import io.grpc.protobuf.services.HealthStatusManager;
 import io.grpc.protobuf.services.ProtoReflectionServiceV1;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -25,16 +17,11 @@ import java.util.Map;
 /// executor: nothing blocks. What is not in them is answered UNIMPLEMENTED.
 public final class GrpcServices {
   private final Services services;
-  private final HealthStatusManager health = new HealthStatusManager();
   private final LibraryCalls libraryCalls;
   private final List<ServerServiceDefinition> definitions = new ArrayList<>();
 
-  // Guarded by this.
-  private boolean serving;
-  private boolean shedding;
-
   /// @param meter told of messages that gRPC's own counting misses
-  public GrpcServices(Services services, PackedMessages.Meter meter) {
+  public GrpcServices(Services services, GrpcHealth health, PackedMessages.Meter meter) {
     this.services = services;
     this.libraryCalls = new LibraryCalls(services.admission());
     Map<String, List<Operation<?>>> byService = new LinkedHashMap<>();
@@ -45,9 +32,7 @@ public final class GrpcServices {
     byService.forEach((name, operations) -> definitions.add(service(name, operations, meter)));
     definitions.add(
         ServerInterceptors.intercept(ProtoReflectionServiceV1.newInstance(), libraryCalls));
-    definitions.add(
-        ServerInterceptors.intercept(health.getHealthService(), new GoStyleHealth(), libraryCalls));
-    setServing(false);
+    definitions.add(health.definition(libraryCalls));
   }
 
   private ServerServiceDefinition service(
@@ -71,40 +56,5 @@ public final class GrpcServices {
   public void drain() {
     services.pipeline().drain();
     libraryCalls.drain();
-  }
-
-  /// What the gRPC health service says of the server as a whole (MAINT-111).
-  public synchronized void setServing(boolean now) {
-    serving = now;
-    publishHealth();
-  }
-
-  /// The health service also says NOT_SERVING while the member sheds its clients.
-  public synchronized void setShedding(boolean now) {
-    shedding = now;
-    publishHealth();
-  }
-
-  private void publishHealth() {
-    health.setStatus(
-        HealthStatusManager.SERVICE_NAME_ALL_SERVICES,
-        serving && !shedding ? ServingStatus.SERVING : ServingStatus.NOT_SERVING);
-  }
-
-  /// Names no service in the error, as Go's library does not.
-  private static final class GoStyleHealth implements ServerInterceptor {
-    @Override
-    public <Q, R> ServerCall.Listener<Q> interceptCall(
-        ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
-      return next.startCall(
-          new SimpleForwardingServerCall<>(call) {
-            @Override
-            public void close(Status status, Metadata trailers) {
-              boolean unknown = status.getCode() == Status.Code.NOT_FOUND;
-              super.close(unknown ? status.withDescription("unknown service") : status, trailers);
-            }
-          },
-          headers);
-    }
   }
 }

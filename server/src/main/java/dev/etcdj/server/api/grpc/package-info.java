@@ -2,7 +2,8 @@
 ///
 /// Read in this order: [GrpcServices] (turns the table of operations into gRPC services),
 /// `GrpcMethod` (creates the calls), `GrpcUnaryCall` and `GrpcStreamCall` (the adapters),
-/// `MethodDescriptors` (passes bytes through without parsing them).
+/// `MethodDescriptors` (passes bytes through without parsing them). [GrpcHealth] holds the status
+/// that probes read.
 ///
 /// | thread | does | may block on |
 /// |---|---|---|
