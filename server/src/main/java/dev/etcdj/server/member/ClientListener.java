@@ -1,10 +1,10 @@
 package dev.etcdj.server.member;
 
 import dev.etcdj.server.admission.RequestMemory;
+import dev.etcdj.server.admission.memory.MemoryPool;
 import dev.etcdj.server.api.gateway.Gateway;
 import dev.etcdj.server.api.grpc.GrpcHealth;
 import dev.etcdj.server.api.grpc.GrpcServices;
-import dev.etcdj.server.api.service.Services;
 import dev.etcdj.server.api.service.maintenance.StatusReporter;
 import dev.etcdj.server.cluster.health.MemberHealth;
 import dev.etcdj.server.config.Feature;
@@ -13,6 +13,7 @@ import dev.etcdj.server.observability.debug.DebugVars;
 import dev.etcdj.server.observability.debug.FlightRecordings;
 import dev.etcdj.server.observability.metrics.Metrics;
 import dev.etcdj.server.transport.http.BoundSocket;
+import dev.etcdj.server.transport.http.ConnectionCounts;
 import dev.etcdj.server.transport.http.ConnectionLimit;
 import dev.etcdj.server.transport.http.EventLoops;
 import dev.etcdj.server.transport.http.HealthEndpoints;
@@ -23,7 +24,6 @@ import dev.etcdj.server.transport.http.ListenPoint;
 import dev.etcdj.server.transport.http.Listener;
 import dev.etcdj.server.transport.http.Route;
 import dev.etcdj.server.transport.http.Router;
-import dev.etcdj.server.transport.http.Versions;
 import dev.etcdj.server.transport.http.WebAccess;
 import dev.etcdj.server.transport.port.ClientPort;
 import dev.etcdj.server.transport.tls.Tls;
@@ -35,7 +35,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
-import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -72,34 +71,34 @@ final class ClientListener implements AutoCloseable {
   // Read by health checks on the event loops.
   private volatile boolean serving;
 
+  /// @param maxConnections what the file descriptors allow; the memory may allow fewer
   ClientListener(
-      ServerConfig config,
+      MemberContext context,
       ClientSockets sockets,
-      Tls tls,
-      Services rpcs,
-      GrpcServices services,
-      GrpcHealth grpcHealth,
-      StatusReporter status,
-      Versions versions,
-      Metrics metrics,
-      List<ServerStreamTracer.Factory> tracers,
-      ConnectionLimit connections,
-      EventLoops peerLoops) {
-    this.config = config;
+      PeerNetwork network,
+      ClientServices rpcs,
+      Observability observability,
+      int maxConnections) {
+    this.config = context.config();
     this.sockets = sockets;
     this.loops = sockets.loops;
-    this.tls = tls;
-    this.connections = connections;
+    this.tls = network.certificates.clients();
+    this.metrics = observability.metrics;
+    this.connections =
+        new ConnectionLimit(
+            "client",
+            Math.min(maxConnections, context.memory().clientConnections()),
+            new PooledConnections(context.memory().pool(), metrics.connections("client")));
     this.probes = new ConnectionLimit("metrics", MAX_PROBES, metrics.connections("metrics"));
-    this.services = services;
-    this.grpcHealth = grpcHealth;
-    this.metrics = metrics;
-    this.tracers = tracers;
-    this.memory = rpcs.admission().requests();
+    this.services = rpcs.grpc;
+    this.grpcHealth = rpcs.health;
+    this.tracers = observability.grpcTracers();
+    this.memory = rpcs.all.admission().requests();
+    StatusReporter status = rpcs.all.status();
     this.router =
         new Router(new WebAccess(config.http().corsOrigins(), config.http().hostWhitelist()));
     boolean withholds = config.cluster().autoJoin().enabled() || config.auth().file() != null;
-    List<EventLoops> watched = List.of(peerLoops, loops);
+    List<EventLoops> watched = List.of(network.loops, loops);
     // A probe that is answered on a client port shows by itself that the port serves.
     new HealthEndpoints(new Health(status, watched, () -> false, () -> true), metrics)
         .addTo(router);
@@ -110,7 +109,7 @@ final class ClientListener implements AutoCloseable {
     for (Router each : List.of(router, metricsRouter)) {
       each.add("*", "/metrics", scrape);
     }
-    router.add("GET", "/version", versions.route());
+    router.add("GET", "/version", rpcs.versions.route());
     router.add("GET", "/debug/vars", new DebugVars(status::status).route());
     if (config.http().profiling()) {
       FlightRecordings recordings =
@@ -118,13 +117,8 @@ final class ClientListener implements AutoCloseable {
       router.add("POST", "/debug/jfr", recordings.route());
     }
     if (config.http().gateway()) {
-      new Gateway(rpcs, config.limits().maxRequestBytes(), metrics.grpc()).addTo(router);
+      new Gateway(rpcs.all, config.limits().maxRequestBytes(), metrics.grpc()).addTo(router);
     }
-  }
-
-  /// Tells of what leaves clients unserved for good.
-  void whenLost(Consumer<IllegalStateException> listener) {
-    loops.whenLost(listener);
   }
 
   /// Health and metrics are asked for before the member is ready, too.
@@ -256,6 +250,21 @@ final class ClientListener implements AutoCloseable {
     }
     httpListeners.forEach(Listener::close);
     sockets.close();
+  }
+
+  /// Also counts the open connections in the memory pool.
+  private record PooledConnections(MemoryPool pool, ConnectionCounts counts)
+      implements ConnectionCounts {
+    @Override
+    public void open(int change) {
+      pool.addConnections(change);
+      counts.open(change);
+    }
+
+    @Override
+    public void ended(End why) {
+      counts.ended(why);
+    }
   }
 
   private record Health(

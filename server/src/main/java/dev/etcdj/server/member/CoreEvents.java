@@ -1,28 +1,48 @@
 package dev.etcdj.server.member;
 
+import dev.etcdj.core.statemachine.apply.AppliedEntry;
 import dev.etcdj.core.statemachine.apply.ApplyListener;
 import dev.etcdj.core.statemachine.state.LeaseListener;
 import dev.etcdj.mvcc.KvStore;
 import dev.etcdj.mvcc.StoreMetrics;
 import dev.etcdj.server.member.core.CoreListener;
 import dev.etcdj.server.observability.history.DeleteCounter;
-import dev.etcdj.server.observability.tracing.RequestTracing;
 import dev.etcdj.wal.WalWriter;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.BooleanSupplier;
-import java.util.function.LongSupplier;
-import org.jspecify.annotations.Nullable;
+import java.util.function.Consumer;
 
-/// Passes the events of a core to the member's metrics and lifecycle.
-record CoreEvents(
-    MemberLifecycle lifecycle,
-    Runnable onTermBegan,
-    Runnable onRemoved,
-    MemberMetrics memberMetrics,
-    StageClock stages,
-    DeleteCounter deletes,
-    @Nullable RequestTracing tracing,
-    LongSupplier nanoClock)
-    implements CoreListener {
+/// Passes the events of a core to the metrics, to the lifecycle, and to the listeners that features
+/// register. They register before any agent runs, so they miss no event.
+final class CoreEvents implements CoreListener {
+  final DeleteCounter deletes = new DeleteCounter();
+  private final List<Runnable> termListeners = new CopyOnWriteArrayList<>();
+  private final List<Runnable> removalListeners = new CopyOnWriteArrayList<>();
+  private final List<Consumer<AppliedEntry>> ownEntryListeners = new CopyOnWriteArrayList<>();
+  private final MemberContext context;
+  private final Observability observability;
+  private final MemberMetrics memberMetrics;
+
+  CoreEvents(MemberContext context, Observability observability) {
+    this.context = context;
+    this.observability = observability;
+    this.memberMetrics = observability.memberMetrics;
+  }
+
+  void onTermBegan(Runnable listener) {
+    termListeners.add(listener);
+  }
+
+  void onRemoved(Runnable listener) {
+    removalListeners.add(listener);
+  }
+
+  /// Calls `listener` on the apply loop for each entry that this member proposed without a client.
+  void onOwnEntryApplied(Consumer<AppliedEntry> listener) {
+    ownEntryListeners.add(listener);
+  }
+
   @Override
   public WalWriter.WalMetrics walMetrics() {
     return memberMetrics;
@@ -45,12 +65,24 @@ record CoreEvents(
 
   @Override
   public ApplyListener applyListener() {
-    return deletes.around(tracing == null ? stages : tracing.stages(stages));
+    StageClock stages =
+        new StageClock(
+            observability.metrics.server(),
+            context.nanoClock(),
+            context.config().timing().slowApplyNanos(),
+            this::ownEntryApplied);
+    return deletes.around(observability.traced(stages));
+  }
+
+  private void ownEntryApplied(AppliedEntry entry) {
+    for (Consumer<AppliedEntry> listener : ownEntryListeners) {
+      listener.accept(entry);
+    }
   }
 
   @Override
   public BooleanSupplier wrapBackendWork(BooleanSupplier work) {
-    return memberMetrics.timing(work, nanoClock);
+    return memberMetrics.timing(work, context.nanoClock());
   }
 
   @Override
@@ -60,16 +92,18 @@ record CoreEvents(
 
   @Override
   public void termBegan() {
-    onTermBegan.run();
+    for (Runnable listener : termListeners) {
+      listener.run();
+    }
   }
 
   @Override
   public void removed() {
-    onRemoved.run();
+    removalListeners.forEach(Runnable::run);
   }
 
   @Override
   public void failed(Throwable cause) {
-    lifecycle.fail(cause);
+    context.lifecycle().fail(cause);
   }
 }

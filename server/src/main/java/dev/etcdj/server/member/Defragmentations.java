@@ -3,6 +3,7 @@ package dev.etcdj.server.member;
 import dev.etcdj.core.membership.Membership;
 import dev.etcdj.core.node.StateMachine;
 import dev.etcdj.mvcc.backend.Backend;
+import dev.etcdj.server.api.grpc.GrpcHealth;
 import dev.etcdj.server.config.Feature;
 import dev.etcdj.server.config.ServerConfig;
 import dev.etcdj.server.durable.DataDir;
@@ -10,7 +11,6 @@ import dev.etcdj.server.durable.defrag.AutoDefragmentation;
 import dev.etcdj.server.durable.defrag.Defragmentation;
 import dev.etcdj.server.observability.metrics.Metrics;
 import java.util.function.Consumer;
-import java.util.function.LongSupplier;
 
 /// Wires the defragmentation of a member's store as its settings say.
 final class Defragmentations {
@@ -24,20 +24,18 @@ final class Defragmentations {
 
   private Defragmentations() {}
 
-  /// @param serving tells probes whether clients are well served here (MAINT-7)
+  /// @param health may report NOT_SERVING during a defragmentation (MAINT-7)
   static Defragmentation of(
-      ServerConfig config,
-      StateMachine machine,
-      Metrics metrics,
-      Consumer<Boolean> serving,
-      LongSupplier nanoClock) {
+      MemberContext context, StateMachine machine, Metrics metrics, GrpcHealth health) {
+    ServerConfig config = context.config();
+    Consumer<Boolean> serving = now -> health.setServing(now && !context.lifecycle().isClosed());
     Backend backend = machine.state().backend();
     boolean tellProbes = config.features().has(Feature.STOP_GRPC_SERVICE_ON_DEFRAG);
     Defragmentation defragmentation =
         new Defragmentation(
             backend,
             DataDir.of(config.storage()).db(),
-            nanoClock,
+            context.nanoClock(),
             new Reports(metrics, tellProbes ? serving : _ -> {}));
     if (config.compaction().autoDefrag()) {
       Runnable run = () -> ScopedValue.where(AUTOMATIC, true).run(defragmentation::attempt);

@@ -5,12 +5,13 @@ import dev.etcdj.core.membership.Membership;
 import dev.etcdj.core.statemachine.state.ReplicatedState;
 import dev.etcdj.mvcc.backend.MemoryBackend;
 import dev.etcdj.proto.check.OwnedBy;
-import dev.etcdj.proto.etcdjpb.BackupResponse;
+import dev.etcdj.proto.etcdjpb.HistoryRequest;
+import dev.etcdj.proto.etcdjpb.HistoryResponse;
+import dev.etcdj.server.api.service.backup.BackupOperations;
 import dev.etcdj.server.api.service.inspect.InspectOperations;
-import dev.etcdj.server.consensus.peer.HttpPeerTransport;
+import dev.etcdj.server.api.service.maintenance.StatusReporter;
 import dev.etcdj.server.durable.DataDir;
 import dev.etcdj.server.member.core.MemberCore;
-import dev.etcdj.server.observability.history.DeleteCounter;
 import dev.etcdj.server.observability.history.HistoryFile;
 import dev.etcdj.server.observability.history.HistoryRecorder;
 import dev.etcdj.server.observability.history.HistoryRing;
@@ -32,7 +33,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.LongSupplier;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -49,7 +49,6 @@ final class HistoryWiring {
 
   private final Executor reports;
   private final HistoryRing ring;
-  private final MemberSampler sampler;
   private final HistoryRecorder recorder;
 
   /// Keeps ticks from filling the queue of the reports.
@@ -65,16 +64,18 @@ final class HistoryWiring {
   // Set by the starting thread, and read by the closing one.
   private volatile boolean started;
 
+  /// @param backup null without `--backup-url`
   HistoryWiring(
-      DataDir dir,
-      MemberCore core,
-      HttpPeerTransport transport,
+      MemberContext context,
+      CoreParts parts,
       Metrics metrics,
       InspectOperations inspect,
-      MemberReadings readings,
-      DeleteCounter deletes,
-      SlowWork slowWork,
-      LongSupplier nanoClock) {
+      StatusReporter status,
+      Certificates certificates,
+      BackupOperations.@Nullable Control backup) {
+    MemberCore core = parts.core;
+    LongSupplier nanoClock = context.nanoClock();
+    DataDir dir = DataDir.of(context.config().storage());
     ReplicatedState state = core.machine().state();
     Membership membership = core.machine().membership();
     HistoryFile file =
@@ -84,28 +85,37 @@ final class HistoryWiring {
         new StateChanges(
             core.raft()::view,
             membership,
-            id -> transport.activeSince(id) != 0,
+            id -> parts.transport.activeSince(id) != 0,
             state.alarms(),
             metrics);
-    this.sampler =
+    MemberReadings readings =
+        new MemberReadings(
+            metrics,
+            inspect,
+            membership,
+            status::status,
+            () -> MemberDescription.withoutMetrics(context.config(), certificates, status));
+    MemberSampler sampler =
         new MemberSampler(
             metrics,
             inspect,
             () -> state.kv().usage(),
             changes,
-            KeyLosses.of(deletes, state::kv, nanoClock),
+            KeyLosses.of(parts.events.deletes, state::kv, nanoClock),
             readings);
+    if (backup != null) {
+      sampler.recordBackup(backup::status);
+    }
     // A test that moves the member's clock does not pause it.
     this.pausedNanos =
         () -> core.raft().pausedNanos() - (nanoClock.getAsLong() - System.nanoTime());
-    this.reports = slowWork.reports();
-    this.ring = new HistoryRing(file, slowWork.historyFile());
+    this.reports = context.slowWork().reports();
+    this.ring = new HistoryRing(file, context.slowWork().historyFile());
     this.recorder = new HistoryRecorder(ring, sampler, nanoClock, InstantSource.system());
-    inspect.history.connect(reports, _ -> recorder.report());
   }
 
-  void recordBackup(Supplier<BackupResponse> status) {
-    sampler.recordBackup(status);
+  InspectOperations.Report<HistoryRequest, HistoryResponse> report() {
+    return new InspectOperations.Report<>(reports, _ -> recorder.report());
   }
 
   /// A member that keeps its keys in memory does not write their names to a disk.

@@ -18,9 +18,6 @@ final class MemberLifecycle {
   private final AtomicBoolean failing = new AtomicBoolean();
   private final AtomicBoolean closed = new AtomicBoolean();
 
-  // Written before the member's threads start, and read by its timers.
-  private volatile Runnable removal = () -> fail(new MemberRemovedException());
-
   CompletableFuture<Void> ready() {
     return ready.copy();
   }
@@ -56,15 +53,14 @@ final class MemberLifecycle {
     }
   }
 
-  /// Fails a member that was removed from the cluster. The delay lets its clients receive their
-  /// responses (CLUS-90).
-  void failAsRemoved(Timers timers) {
-    var _ = timers.after(REMOVAL_GRACE_NANOS, removal);
+  /// Returns a listener for this member's removal from the cluster. It runs `end` after a delay, in
+  /// which the clients receive their responses (CLUS-90).
+  static Runnable afterRemovalGrace(Timers timers, Runnable end) {
+    return () -> timers.after(REMOVAL_GRACE_NANOS, end);
   }
 
-  /// Replaces the failure of [#failAsRemoved].
-  void onRemoval(Runnable action) {
-    removal = action;
+  void failAsRemoved() {
+    fail(new MemberRemovedException());
   }
 
   boolean hasFailed() {

@@ -1,45 +1,56 @@
 package dev.etcdj.server.member;
 
-import dev.etcdj.core.consensus.raftnode.RaftHandle;
+import dev.etcdj.core.membership.Membership;
 import dev.etcdj.core.node.StateMachine;
 import dev.etcdj.server.api.promotion.PromotionRoute;
-import dev.etcdj.server.api.service.Services;
 import dev.etcdj.server.cluster.corruption.PeerHashes;
 import dev.etcdj.server.cluster.join.StoreAccess;
 import dev.etcdj.server.cluster.join.StoreRoute;
 import dev.etcdj.server.cluster.version.DowngradeRoute;
+import dev.etcdj.server.consensus.peer.HttpPeerTransport;
 import dev.etcdj.server.consensus.peer.PeerServer;
-import dev.etcdj.server.durable.snapshot.SnapshotTaker;
-import java.nio.file.Path;
+import dev.etcdj.server.member.core.MemberCore;
+import dev.etcdj.server.transport.http.ConnectionLimit;
+import dev.etcdj.server.transport.http.EventLoops;
 import java.security.SecureRandom;
 
-/// Adds the routes of the peer port that carry no Raft messages and that the core does not
-/// serve.
+/// Builds the server of the peer port, with the routes of the core and of the other rooms.
 final class PeerRoutes {
   private PeerRoutes() {}
 
-  /// @param copies holds the copies of the store that other members fetch
-  static void serve(
-      PeerServer server,
-      RaftHandle raft,
-      StateMachine machine,
-      SnapshotTaker snapshots,
-      Services services,
-      Path copies,
-      StoreAccess access) {
-    new PromotionRoute(services, machine.membership()).addTo(server);
-    PeerHashes.serve(server, machine.membership(), machine.state()::kv);
+  static PeerServer newServer(
+      EventLoops loops,
+      ConnectionLimit limit,
+      CoreParts parts,
+      ClientServices services,
+      RequestObservers observers) {
+    MemberCore core = parts.core;
+    HttpPeerTransport transport = parts.transport;
+    StateMachine machine = core.machine();
+    Membership membership = machine.membership();
+    PeerServer server =
+        new PeerServer(
+            loops,
+            limit,
+            transport,
+            membership,
+            services.versions,
+            core.health()::possibleReplicas);
+    core.addPeerRoutes(server::answer);
+    new PromotionRoute(services.all, membership).addTo(server);
+    PeerHashes.serve(server, membership, machine.state()::kv);
     StoreRoute store =
         new StoreRoute(
-            raft,
+            core.raft(),
             machine.proposer(),
             machine.state(),
-            snapshots,
+            parts.snapshots.taker(),
             new SecureRandom()::nextLong,
             machine.timers(),
-            copies);
-    store.addTo(server, access);
-    DowngradeRoute.serve(
-        server, machine.membership(), machine.reads(), machine.state().downgrade());
+            parts.snapshots.folder());
+    store.addTo(
+        server, new StoreAccess(membership, transport::activeSince, observers::peerRequest));
+    DowngradeRoute.serve(server, membership, machine.reads(), machine.state().downgrade());
+    return server;
   }
 }

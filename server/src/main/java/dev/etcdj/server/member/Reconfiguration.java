@@ -9,21 +9,21 @@ import dev.etcdj.server.cluster.reconfig.QuorumGuard;
 import dev.etcdj.server.cluster.reconfig.Succession;
 import dev.etcdj.server.config.ServerConfig;
 import dev.etcdj.server.consensus.peer.HttpPeerTransport;
+import dev.etcdj.server.member.core.MemberCore;
 import java.time.InstantSource;
 import java.util.function.LongSupplier;
 
-/// Puts together what changes the members at run time. No logic of its own.
+/// Builds the parts that add, remove, update and promote members.
 final class Reconfiguration {
   private Reconfiguration() {}
 
   static MemberChanges of(
-      ServerConfig config,
-      RaftHandle raft,
-      StateMachine machine,
-      HttpPeerTransport transport,
-      MemberHealth health,
-      MemberMetrics metrics,
-      LongSupplier nanoClock) {
+      MemberContext context, MemberCore core, HttpPeerTransport transport, MemberMetrics metrics) {
+    ServerConfig config = context.config();
+    LongSupplier nanoClock = context.nanoClock();
+    RaftHandle raft = core.raft();
+    StateMachine machine = core.machine();
+    MemberHealth health = core.health();
     return new MemberChanges(
         new QuorumGuard(config.cluster().strictChanges(), machine.membership(), health, nanoClock),
         new Succession(

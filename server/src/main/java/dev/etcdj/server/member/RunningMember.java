@@ -4,13 +4,13 @@ import dev.etcdj.core.agent.DrivenAgent;
 import dev.etcdj.core.consensus.raftnode.RaftLoop;
 import dev.etcdj.core.membership.MemberIds;
 import dev.etcdj.core.node.StateMachine;
+import dev.etcdj.core.node.Wakeups;
 import dev.etcdj.mvcc.backend.BackendOptions;
 import dev.etcdj.server.admission.memory.MemoryBudget;
 import dev.etcdj.server.admission.memory.ProcessMemory;
 import dev.etcdj.server.api.login.TokenOptions;
 import dev.etcdj.server.backup.ContinuousBackup;
 import dev.etcdj.server.backup.archive.Backup;
-import dev.etcdj.server.cluster.compactor.AutoCompactor;
 import dev.etcdj.server.cluster.version.Version;
 import dev.etcdj.server.config.ServerConfig;
 import dev.etcdj.server.config.Urls;
@@ -47,14 +47,12 @@ public final class RunningMember implements AutoCloseable {
   /// client that does not read would never finish.
   private static final long DRAIN_NANOS = TimeUnit.SECONDS.toNanos(3);
 
+  private final MemberContext context;
   private final ServerConfig config;
-  private final LongSupplier nanoClock;
   private final MemberLifecycle lifecycle;
   private final MemberParts parts;
-  private final @Nullable ContinuousBackup backup;
   private final RaftLoop raft;
   private final StateMachine machine;
-  private final @Nullable AutoJoinWiring autoJoin;
 
   // Set before `start` returns; null without `--auth-file`.
   private @Nullable AuthFileWatcher authFile;
@@ -113,12 +111,14 @@ public final class RunningMember implements AutoCloseable {
     ListenAddresses.requireFree(config);
     boolean refetches = MarkerFile.REFETCH.exists(DataDir.of(config.storage()));
     MemberLifecycle lifecycle = new MemberLifecycle();
-    AutoJoinWiring autoJoin =
-        config.cluster().autoJoin().enabled() ? new AutoJoinWiring(config, lifecycle) : null;
+    MemberContext context =
+        new MemberContext(
+            config, tokens, memory, nanoClock, lifecycle, new SlowWork(), new Wakeups());
+    AutoJoinDecision autoJoin =
+        config.cluster().autoJoin().enabled() ? new AutoJoinDecision(config) : null;
     JoinedCluster joined = new JoinedCluster();
     ClientSockets sockets = new ClientSockets(config);
     MemberParts parts;
-    Backup objects;
     try {
       // An empty member may wait for others before it has a storage. One with data only loads it,
       // and its clients should meanwhile be refused, so that they try another member at once.
@@ -127,27 +127,16 @@ public final class RunningMember implements AutoCloseable {
       }
       StorageOpener opener = joined.around(storage);
       if (autoJoin != null) {
-        opener = autoJoin.awaitDecision(opener);
+        opener = autoJoin.await(opener);
       }
-      objects = config.backup().enabled() ? ContinuousBackup.open(config) : null;
+      Backup objects = config.backup().enabled() ? ContinuousBackup.open(config) : null;
       parts =
-          new MemberParts(
-              config,
-              tokens,
-              memory,
-              nanoClock,
-              JoiningWithBackup.around(opener),
-              sockets,
-              lifecycle);
+          new MemberParts(context, JoiningWithBackup.around(opener), sockets, objects, autoJoin);
     } catch (StartException | RuntimeException e) {
       sockets.close();
       throw e;
     }
-    ContinuousBackup backup = objects == null ? null : parts.attachBackup(config, objects, memory);
-    if (autoJoin != null) {
-      autoJoin.attach(parts, nanoClock, backup);
-    }
-    RunningMember member = new RunningMember(config, nanoClock, lifecycle, parts, autoJoin, backup);
+    RunningMember member = new RunningMember(context, parts);
     try {
       member.begin(sockets, joined, refetches);
       return member;
@@ -159,18 +148,10 @@ public final class RunningMember implements AutoCloseable {
     }
   }
 
-  private RunningMember(
-      ServerConfig config,
-      LongSupplier nanoClock,
-      MemberLifecycle lifecycle,
-      MemberParts parts,
-      @Nullable AutoJoinWiring autoJoin,
-      @Nullable ContinuousBackup backup) {
-    this.backup = backup;
-    this.autoJoin = autoJoin;
-    this.config = config;
-    this.nanoClock = nanoClock;
-    this.lifecycle = lifecycle;
+  private RunningMember(MemberContext context, MemberParts parts) {
+    this.context = context;
+    this.config = context.config();
+    this.lifecycle = context.lifecycle();
     this.parts = parts;
     this.raft = parts.core.raft();
     this.machine = parts.core.machine();
@@ -178,19 +159,44 @@ public final class RunningMember implements AutoCloseable {
 
   private void begin(ClientSockets sockets, JoinedCluster joined, boolean refetched)
       throws StartException {
+    parts.coreServices.observers.start();
     Path users = config.auth().file();
     AuthFileWatcher watcher =
         users == null ? null : new AuthFileWatcher(users, machine, config.auth().bcryptCost());
     authFile = watcher;
-    if (parts.quotaFile != null) {
-      parts.quotaFile.start();
-    }
-    StoreChecks.begin(config, raft, machine, parts.transport.client());
+    parts.coreServices.usage.start();
+    parts.corruption.start();
     sockets.bind();
+    listenForPeersAndMetrics();
+    parts.corruption.requireNoRollback();
+
+    logStart();
+    joined.connect(parts.transport);
+    for (DrivenAgent driven : parts.core.agents()) {
+      parts.threads.drive(driven.agent(), driven.wakeup());
+    }
+    parts.history.start(machine.timers());
+    parts.version.start(config, machine.timers());
+    AutoCompactionWiring.start(context, parts.core);
+    parts.corruption.startAutoRefetch(refetched);
+
+    // Clients wait until the cluster knows the member, and until each feature lets them in.
+    CompletableFuture<Void> checked =
+        parts.backup == null ? CompletableFuture.completedFuture(null) : parts.backup.start();
+    Runnable serve = watcher == null ? this::serveClients : () -> watcher.start(this::serveClients);
+    CompletableFuture<Void> published = new CompletableFuture<>();
+    parts.core.start(() -> published.complete(null));
+    CompletableFuture<Void> mayServe =
+        parts.autoJoin == null ? checked : CompletableFuture.allOf(checked, parts.autoJoin.start());
+    var _ = mayServe.runAfterBoth(published, serve);
+  }
+
+  private void listenForPeersAndMetrics() throws StartException {
     try {
       List<ListenPoint> points =
           ListenPoint.of(config.peers().urls(), config.peers().sharedPorts());
-      for (SocketAddress address : parts.peerServer.listen(points, parts.certificates.peers())) {
+      for (SocketAddress address :
+          parts.peerServer.listen(points, parts.network.certificates.peers())) {
         Object where =
             address instanceof InetSocketAddress port
                 ? port.getHostString() + ":" + port.getPort()
@@ -201,8 +207,9 @@ public final class RunningMember implements AutoCloseable {
     } catch (IOException e) {
       throw new StartException(String.valueOf(e.getMessage()), e);
     }
-    // This needs the peer port, and must finish before any agent runs.
-    StoreChecks.requireNoRollback(parts.core.findLostEntries().join());
+  }
+
+  private void logStart() {
     LOG.atInfo()
         .addKeyValue("etcd-version", Version.ETCD)
         .addKeyValue("etcd-j-version", Version.OWN)
@@ -215,29 +222,6 @@ public final class RunningMember implements AutoCloseable {
         .addKeyValue("listen-peer-urls", Urls.texts(config.peers().urls()))
         .addKeyValue("listen-client-urls", Urls.texts(config.clients().urls()))
         .log("starting an etcd server");
-    joined.connect(parts.transport);
-    for (DrivenAgent driven : parts.core.agents()) {
-      parts.threads.drive(driven.agent(), driven.wakeup());
-    }
-    parts.history.start(machine.timers());
-    parts.versionMonitor.start(machine.timers(), config.timing().downgradeCheckNanos());
-    new AutoCompactor(
-            nanoClock,
-            machine.state()::revision,
-            () -> raft.view().isLeader(),
-            AutoCompactor.Compaction.by(machine.proposer()))
-        .start(config.compaction().auto(), machine.timers());
-    if (config.corruption().autoRefetch()) {
-      StoreChecks.autoRefetch(raft, machine, parts.core.health(), refetched, lifecycle::fail);
-    }
-    CompletableFuture<Void> checked =
-        backup == null ? CompletableFuture.completedFuture(null) : backup.start();
-    Runnable serve = watcher == null ? this::serveClients : () -> watcher.start(this::serveClients);
-    CompletableFuture<Void> published = new CompletableFuture<>();
-    parts.core.start(() -> published.complete(null));
-    CompletableFuture<Void> mayServe =
-        autoJoin == null ? checked : CompletableFuture.allOf(checked, autoJoin.start());
-    var _ = mayServe.runAfterBoth(published, serve);
   }
 
   /// Starts the client ports' servers on a new thread, because the caller is the apply loop.
@@ -287,7 +271,7 @@ public final class RunningMember implements AutoCloseable {
 
   /// Wakes all threads after the clock has jumped forward. Any thread.
   public void clockMoved() {
-    parts.wakeups.wakeAll();
+    context.wakeups().wakeAll();
   }
 
   /// Whether any expired lease is not revoked yet. Any thread.
@@ -307,11 +291,11 @@ public final class RunningMember implements AutoCloseable {
 
   /// Proposes a learner that the caller starts as a replica once the members know it. Any thread.
   public void addReplica(List<String> peerUrls) {
-    var _ = parts.changes.addReplica(peerUrls, _ -> {});
+    var _ = parts.services.changes.addReplica(peerUrls, _ -> {});
   }
 
   public Metrics metrics() {
-    return parts.metrics;
+    return parts.observability.metrics;
   }
 
   public long memberId() {
@@ -340,16 +324,14 @@ public final class RunningMember implements AutoCloseable {
         .addKeyValue("data-dir", config.storage().dataDir())
         .log("closing etcd server");
     lifecycle.cancelReady();
-    if (autoJoin != null && !lifecycle.hasFailed()) {
-      autoJoin.leaveIfUnwanted();
+    if (parts.autoJoin != null && !lifecycle.hasFailed()) {
+      parts.autoJoin.leaveIfUnwanted();
     }
     if (authFile != null) {
       authFile.close();
     }
-    if (parts.quotaFile != null) {
-      parts.quotaFile.close();
-    }
-    parts.grpcHealth.setServing(false);
+    parts.coreServices.usage.close();
+    parts.services.health.setServing(false);
     parts.core.health().stopping();
     if (!lifecycle.hasFailed()) {
       ShutdownTransfer.run(raft, machine.membership(), config.timing());
@@ -357,8 +339,8 @@ public final class RunningMember implements AutoCloseable {
     if (lifecycle.mayDrain()) {
       parts.clients.drain(DRAIN_NANOS);
     }
-    if (backup != null) {
-      backup.close();
+    if (parts.backup != null) {
+      parts.backup.close();
     }
     parts.history.close(lifecycle.ended().getNow(null));
     parts.core.stop();
@@ -369,16 +351,12 @@ public final class RunningMember implements AutoCloseable {
     parts.transport.close();
     parts.threads.close();
     parts.core.close();
-    parts.observers.close();
-    parts.slowWork.close();
-    parts.peerLoops.close();
-    parts.certificates.close();
-    parts.metrics.close();
-    if (parts.tracing != null) {
-      parts.tracing.close();
-    }
-    if (autoJoin != null) {
-      autoJoin.close();
+    parts.coreServices.observers.close();
+    context.slowWork().close();
+    parts.network.close();
+    parts.observability.close();
+    if (parts.autoJoin != null) {
+      parts.autoJoin.close();
     }
     LOG.atInfo()
         .addKeyValue("name", config.identity().name())

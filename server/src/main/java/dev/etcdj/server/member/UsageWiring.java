@@ -3,37 +3,49 @@ package dev.etcdj.server.member;
 import dev.etcdj.core.statemachine.state.ReplicatedState;
 import dev.etcdj.mvcc.StoreUsage;
 import dev.etcdj.server.admission.quota.PrefixQuotas;
-import dev.etcdj.server.api.service.inspect.InspectOperations;
-import dev.etcdj.server.config.ServerConfig;
+import dev.etcdj.server.durable.StartException;
 import dev.etcdj.server.observability.metrics.Metrics;
-import dev.etcdj.server.observability.usage.UsageReports;
 import java.nio.file.Path;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/// Connects the store's usage to the `Inspect` service and to the quotas.
-final class UsageWiring {
-  private UsageWiring() {}
+/// Wires the store's usage by prefix, and the quotas that limit it.
+final class UsageWiring implements AutoCloseable {
+  // A leader's snapshot replaces the store, so it is looked up each time.
+  final Supplier<StoreUsage> store;
+  final PrefixQuotas quotas;
 
-  /// @return null without a quota file; else it has to be started before clients are served
-  static @Nullable QuotaFileWatcher connect(
-      ServerConfig config,
-      ReplicatedState state,
-      InspectOperations inspect,
-      PrefixQuotas quotas,
-      Metrics metrics,
-      SlowWork slowWork) {
-    // A leader's snapshot replaces the store, so it is looked up each time.
-    Supplier<StoreUsage> store = () -> state.kv().usage();
-    inspect.usage.connect(
-        slowWork.reportScans(), request -> UsageReports.usage(store.get(), request));
-    inspect.quotas.connect(slowWork.reports(), _ -> UsageReports.quotas(quotas));
-    Path file = config.limits().prefixQuotaFile();
-    if (file == null) {
-      return null;
+  // Null without a quota file.
+  private final @Nullable QuotaFileWatcher watcher;
+
+  UsageWiring(MemberContext context, ReplicatedState state, Metrics metrics) {
+    this.store = () -> state.kv().usage();
+    this.quotas = new PrefixQuotas(store, context.nanoClock());
+    Path file = context.config().limits().prefixQuotaFile();
+    this.watcher = file == null ? null : new QuotaFileWatcher(file, quotas);
+    if (watcher != null) {
+      metrics.add(watcher.metrics());
     }
-    QuotaFileWatcher watcher = new QuotaFileWatcher(file, quotas);
-    metrics.add(watcher.metrics());
-    return watcher;
+  }
+
+  /// Returns null without a quota file, so that requests skip the check.
+  @Nullable PrefixQuotas quotasToEnforce() {
+    return watcher == null ? null : quotas;
+  }
+
+  /// Call it before clients are served.
+  ///
+  /// @throws StartException if the quota file cannot be used
+  void start() throws StartException {
+    if (watcher != null) {
+      watcher.start();
+    }
+  }
+
+  @Override
+  public void close() {
+    if (watcher != null) {
+      watcher.close();
+    }
   }
 }

@@ -1,11 +1,30 @@
 /// Builds a running member from the lower rooms: a core with threads, ports, metrics and logs.
 ///
 /// Read in this order: [dev.etcdj.server.member.core.MemberCore] (a member without threads and
-/// ports), `MemberParts` (builds and connects all parts), [dev.etcdj.server.member.RunningMember]
-/// (the order of start and stop), `MemberLifecycle` (ready, failed, closed). The other classes
-/// connect parts that do not know each other: `PeerLink` the peer transport and Raft,
-/// `ClientListener` the services and the ports, `MemberMetrics` the parts and the metric names.
-/// Protocols belong in the lower rooms.
+/// ports), `MemberParts` (builds all parts in dependency order),
+/// [dev.etcdj.server.member.RunningMember] (the order of start and stop), `MemberLifecycle` (ready,
+/// failed, closed).
+///
+/// `MemberParts` builds `PeerNetwork`, the storage, `Observability`, `CoreParts`, `CoreServices`,
+/// `ClientServices`, and the ports (`PeerRoutes`, `ClientListener`). A part gets what it needs in
+/// its constructor. To react to the core, it registers with `CoreEvents`. Protocols belong in the
+/// lower rooms.
+///
+/// | feature | wired in |
+/// |---|---|
+/// | continuous backup | `BackupWiring`; `JoiningWithBackup` while the storage opens |
+/// | auto-join | `AutoJoinWiring`; `AutoJoinDecision` before the storage opens |
+/// | history | `HistoryWiring` |
+/// | prefix quotas and usage | `UsageWiring` |
+/// | auth file | `AuthFileWatcher` |
+/// | top lists, slow log, audit log | `RequestObservers` |
+/// | metrics, tracing | `Observability`; `MemberMetrics` has the metric names |
+/// | `Inspect` reports | `InspectReports` |
+/// | cluster version | `VersionWiring` |
+/// | auto-compaction | `AutoCompactionWiring` |
+/// | corruption checks | `CorruptionChecks` |
+/// | defragmentation | `Defragmentations` |
+/// | membership changes | `Reconfiguration` |
 ///
 /// | thread | does | may block on |
 /// |---|---|---|

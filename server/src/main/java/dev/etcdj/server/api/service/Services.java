@@ -6,9 +6,10 @@ import dev.etcdj.core.pipeline.Operation;
 import dev.etcdj.core.pipeline.Operations;
 import dev.etcdj.core.pipeline.Pipeline;
 import dev.etcdj.core.pipeline.UnaryOperation;
-import dev.etcdj.core.service.watch.OpenWatch;
 import dev.etcdj.core.statemachine.state.ReplicatedState;
 import dev.etcdj.core.statemachine.wire.ResponseHeaders;
+import dev.etcdj.proto.etcdjpb.HistoryRequest;
+import dev.etcdj.proto.etcdjpb.HistoryResponse;
 import dev.etcdj.proto.etcdserverpb.MemberPromoteRequest;
 import dev.etcdj.proto.etcdserverpb.ResponseHeader;
 import dev.etcdj.server.admission.Admission;
@@ -27,12 +28,11 @@ import dev.etcdj.server.cluster.health.MemberHealth;
 import dev.etcdj.server.cluster.reconfig.MemberChanges;
 import dev.etcdj.server.durable.defrag.Defragmentation;
 import dev.etcdj.server.durable.snapshot.SnapshotSource;
-import java.util.Collection;
-import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /// The table of all RPCs: those of `core`, and those that the server adds.
 public final class Services {
@@ -41,48 +41,48 @@ public final class Services {
   private final Operations operations;
   private final StatusReporter status;
   private final ClusterOperations.MemberPromote memberPromote;
-  private final BackupOperations backup;
-  private final InspectOperations inspect;
 
   /// What the services `Cluster` and `Maintenance` need in addition to the node.
   ///
   /// @param snapshots opens a snapshot of the applied state for a backup
   public record Administration(
+      StatusReporter status,
       MemberHealth health,
       MemberChanges changes,
       Defragmentation defragmentation,
       Supplier<CompletableFuture<SnapshotSource>> snapshots) {}
 
+  /// What the services of `etcdjpb` need.
+  ///
+  /// @param backup null without `--backup-url`
+  public record Extensions(
+      BackupOperations.@Nullable Control backup,
+      InspectOperations inspect,
+      InspectOperations.Report<HistoryRequest, HistoryResponse> history) {}
+
   /// @param overload the policy of `core`
   public Services(
-      NodeServices.Parts node, NodeServices core, OverloadControl overload, Administration admin) {
+      NodeServices.Parts node,
+      NodeServices core,
+      OverloadControl overload,
+      Administration admin,
+      Extensions extensions) {
     StateMachine machine = node.machine();
     ReplicatedState state = machine.state();
     ResponseHeaders headers = core.headers();
     Supplier<ResponseHeader> header = () -> headers.message(state.kv().revision());
     this.core = core;
     this.admission = overload.admission();
-    this.status =
-        new StatusReporter(
-            state,
-            headers,
-            node.raft(),
-            machine.applier(),
-            machine.space(),
-            machine.reads(),
-            admin.health(),
-            node.config().requests().quotaBackendBytes());
+    this.status = admin.status();
     this.memberPromote = new ClusterOperations.MemberPromote(admin.changes(), headers);
-    this.backup = new BackupOperations(header);
-    this.inspect = new InspectOperations(header);
     this.operations =
         new Operations(
             Stream.of(
                     core.operations().all(),
                     cluster(machine, admin.changes()),
                     maintenance(node, admin),
-                    backup.all(),
-                    inspect.all(),
+                    new BackupOperations(header, extensions.backup()).all(),
+                    extensions.inspect().all(header, extensions.history()),
                     locks(overload))
                 .<Operation<?>>flatMap(List::stream)
                 .toList());
@@ -148,23 +148,8 @@ public final class Services {
     return status;
   }
 
-  /// What other members forward to the leader.
+  /// The operation that other members forward to the leader.
   public UnaryOperation<MemberPromoteRequest> memberPromote() {
     return memberPromote;
-  }
-
-  /// What a member connects its continuous backup to.
-  public BackupOperations backup() {
-    return backup;
-  }
-
-  /// What a member connects its reports to.
-  public InspectOperations inspect() {
-    return inspect;
-  }
-
-  /// A live view of the open watch streams. Any thread.
-  public Collection<OpenWatch> watchStreams() {
-    return Collections.unmodifiableSet(core.watch().open);
   }
 }

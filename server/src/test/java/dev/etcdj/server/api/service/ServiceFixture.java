@@ -2,6 +2,7 @@ package dev.etcdj.server.api.service;
 
 import dev.etcdj.core.consensus.peer.MemberCalls;
 import dev.etcdj.core.node.NodeFixture;
+import dev.etcdj.core.node.NodeServices;
 import dev.etcdj.core.pipeline.Pipeline;
 import dev.etcdj.core.pipeline.RequestObserver;
 import dev.etcdj.core.pipeline.TestClient;
@@ -13,6 +14,8 @@ import dev.etcdj.server.admission.policy.BigReads;
 import dev.etcdj.server.admission.policy.OverloadControl;
 import dev.etcdj.server.admission.policy.ReadScheduler;
 import dev.etcdj.server.admission.quota.PrefixQuotas;
+import dev.etcdj.server.api.service.inspect.InspectOperations;
+import dev.etcdj.server.api.service.maintenance.StatusReporter;
 import dev.etcdj.server.cluster.health.HealthCluster;
 import dev.etcdj.server.cluster.health.MemberHealth;
 import dev.etcdj.server.cluster.reconfig.ChangesFixture;
@@ -83,13 +86,15 @@ public final class ServiceFixture extends NodeFixture {
     return overload;
   }
 
-  /// All RPCs of the server, on a pipeline of their own.
+  /// All RPCs of the server, on a pipeline of their own. Those of `Inspect` have no reports.
   public Services services() {
+    NodeServices core = nodeServices(watches, overload, authenticator, RequestObserver.NONE);
     return new Services(
         parts(watches),
-        nodeServices(watches, overload, authenticator, RequestObserver.NONE),
+        core,
         overload,
         new Services.Administration(
+            new StatusReporter(parts(watches), core.headers(), health),
             health,
             changes,
             new Defragmentation(
@@ -97,7 +102,9 @@ public final class ServiceFixture extends NodeFixture {
                 Path.of("memory"),
                 machine.nanos::get,
                 Defragmentation.Listener.NONE),
-            () -> CompletableFuture.failedFuture(new IllegalStateException("no files here"))));
+            () -> CompletableFuture.failedFuture(new IllegalStateException("no files here"))),
+        new Services.Extensions(
+            null, new InspectOperations(null, null, null, null, null, null, null, null), null));
   }
 
   /// A client whose calls share the accounts of one connection, as over gRPC.

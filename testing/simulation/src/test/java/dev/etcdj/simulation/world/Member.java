@@ -23,6 +23,7 @@ import dev.etcdj.raft.trace.TraceSink;
 import dev.etcdj.server.admission.policy.BigReads;
 import dev.etcdj.server.admission.policy.OverloadControl;
 import dev.etcdj.server.api.service.Services;
+import dev.etcdj.server.api.service.inspect.InspectOperations;
 import dev.etcdj.server.config.ServerConfig;
 import dev.etcdj.server.durable.InitialCluster;
 import dev.etcdj.server.durable.MemberStorage;
@@ -189,7 +190,9 @@ public final class Member {
         node,
         new NodeServices(node, options),
         overload,
-        new Services.Administration(core.health(), null, null, null));
+        new Services.Administration(null, core.health(), null, null, null),
+        new Services.Extensions(
+            null, new InspectOperations(null, null, null, null, null, null, null, null), null));
   }
 
   /// The shortest TTL that this member proposes.

@@ -19,9 +19,7 @@ import org.jspecify.annotations.Nullable;
 /// `etcdjpb.Backup`. As in `Maintenance`, any user may read the status, and only root may act.
 public final class BackupOperations {
   private final Supplier<ResponseHeader> header;
-
-  /// Set before any port listens, read by the calls; null without `--backup-url`.
-  private volatile @Nullable Control control;
+  private final @Nullable Control backup;
 
   /// A member's continuous backup. No method blocks. A future fails with a message for the
   /// operator.
@@ -34,12 +32,10 @@ public final class BackupOperations {
     CompletableFuture<Void> claim();
   }
 
-  public BackupOperations(Supplier<ResponseHeader> header) {
+  /// @param backup null without `--backup-url`
+  public BackupOperations(Supplier<ResponseHeader> header, @Nullable Control backup) {
     this.header = header;
-  }
-
-  public void connect(Control backup) {
-    control = backup;
+    this.backup = backup;
   }
 
   public List<Operation<?>> all() {
@@ -71,24 +67,24 @@ public final class BackupOperations {
 
     @Override
     protected void read(UnaryCall<BackupRequest> call) {
-      Control backup = control;
-      if (backup == null) {
+      Control control = backup;
+      if (control == null) {
         throw refusal("this member has no continuous backup: start it with --backup-url");
       }
       var _ =
-          work.apply(backup)
+          work.apply(control)
               .whenComplete(
                   (_, failure) -> {
                     if (failure == null) {
-                      call.loop().execute(() -> call.reply(response(backup)));
+                      call.loop().execute(() -> call.reply(response(control)));
                     } else {
                       call.failed(refusal(String.valueOf(failure.getMessage())));
                     }
                   });
     }
 
-    private BackupResponse response(Control backup) {
-      return backup.status().toBuilder().setHeader(header.get()).build();
+    private BackupResponse response(Control control) {
+      return control.status().toBuilder().setHeader(header.get()).build();
     }
   }
 

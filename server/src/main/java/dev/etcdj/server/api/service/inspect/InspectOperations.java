@@ -31,15 +31,13 @@ import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.proto.status.RpcError;
 import dev.etcdj.server.transport.http.Route;
 import java.util.List;
-import java.util.Objects;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Function;
 import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
 
 /// `etcdjpb.Inspect`. The responses name keys and users, so only root may call. No call needs a
-/// leader or a proposal, and each is built off the event loop by what the member connects to it.
+/// leader or a proposal, and each response is built off the event loop by a [Report].
 public final class InspectOperations {
   public final Report<UsageRequest, UsageResponse> usage;
   public final Report<TopRequest, TopResponse> top;
@@ -49,58 +47,66 @@ public final class InspectOperations {
   public final Report<QuotasRequest, QuotasResponse> quotas;
   public final Report<DescribeRequest, DescribeResponse> describe;
   public final Report<RevisionTimesRequest, RevisionTimesResponse> revisionTimes;
-  public final Report<HistoryRequest, HistoryResponse> history;
 
-  public InspectOperations(Supplier<ResponseHeader> header) {
-    usage = new Report<>(header, "Usage", UsageRequest.getDefaultInstance());
-    top = new Report<>(header, "Top", TopRequest.getDefaultInstance());
-    watchStreams = new Report<>(header, "WatchStreams", WatchStreamsRequest.getDefaultInstance());
-    leaseHolders = new Report<>(header, "LeaseHolders", LeaseHoldersRequest.getDefaultInstance());
-    slowRequests = new Report<>(header, "SlowRequests", SlowRequestsRequest.getDefaultInstance());
-    quotas = new Report<>(header, "Quotas", QuotasRequest.getDefaultInstance());
-    describe = new Report<>(header, "Describe", DescribeRequest.getDefaultInstance());
-    revisionTimes =
-        new Report<>(header, "RevisionTimes", RevisionTimesRequest.getDefaultInstance());
-    history = new Report<>(header, "History", HistoryRequest.getDefaultInstance());
-  }
-
-  public List<Operation<?>> all() {
-    return List.of(
-        usage,
-        top,
-        watchStreams,
-        leaseHolders,
-        slowRequests,
-        quotas,
-        describe,
-        revisionTimes,
-        history);
-  }
-
-  /// One method of the service.
-  public static final class Report<Q extends Message, R extends Message> extends UnaryOperation<Q> {
-    private record Source<Q, R>(Executor executor, Function<Q, R> build) {}
-
-    private final Supplier<ResponseHeader> header;
-
-    /// Set before any port listens, and read by the event loops.
-    private volatile @Nullable Source<Q, R> source;
-
-    private Report(Supplier<ResponseHeader> header, String method, Q example) {
-      super("etcdjpb.Inspect/" + method, example, LearnerPolicy.SERVED);
-      this.header = header;
-    }
-
-    /// @param executor runs `build`; a call that it rejects fails with `too many requests`
-    /// @param build returns the response without its header, or throws an [EtcdException] for the
-    ///     client. No number in the request is negative.
-    public void connect(Executor executor, Function<Q, R> build) {
-      source = new Source<>(executor, build);
-    }
-
-    /// Builds a response for the member itself, on the caller's thread and without a header.
+  /// The source of one method's responses.
+  ///
+  /// @param executor runs `builder`; a call that it rejects fails with `too many requests`
+  /// @param builder returns the response without its header, or throws an [EtcdException] for the
+  ///     client. No number in the request is negative.
+  public record Report<Q, R>(Executor executor, Function<Q, R> builder) {
+    /// Builds a response on the caller's thread, without a header.
     public R build(Q request) {
-      return Objects.requireNonNull(source, "not connected").build.apply(request);
+      return builder.apply(request);
+    }
+  }
+
+  public InspectOperations(
+      Report<UsageRequest, UsageResponse> usage,
+      Report<TopRequest, TopResponse> top,
+      Report<WatchStreamsRequest, WatchStreamsResponse> watchStreams,
+      Report<LeaseHoldersRequest, LeaseHoldersResponse> leaseHolders,
+      Report<SlowRequestsRequest, SlowRequestsResponse> slowRequests,
+      Report<QuotasRequest, QuotasResponse> quotas,
+      Report<DescribeRequest, DescribeResponse> describe,
+      Report<RevisionTimesRequest, RevisionTimesResponse> revisionTimes) {
+    this.usage = usage;
+    this.top = top;
+    this.watchStreams = watchStreams;
+    this.leaseHolders = leaseHolders;
+    this.slowRequests = slowRequests;
+    this.quotas = quotas;
+    this.describe = describe;
+    this.revisionTimes = revisionTimes;
+  }
+
+  /// @param history samples the other reports, so it is built after them
+  public List<Operation<?>> all(
+      Supplier<ResponseHeader> header, Report<HistoryRequest, HistoryResponse> history) {
+    return List.of(
+        new Method<>(header, "Usage", UsageRequest.getDefaultInstance(), usage),
+        new Method<>(header, "Top", TopRequest.getDefaultInstance(), top),
+        new Method<>(
+            header, "WatchStreams", WatchStreamsRequest.getDefaultInstance(), watchStreams),
+        new Method<>(
+            header, "LeaseHolders", LeaseHoldersRequest.getDefaultInstance(), leaseHolders),
+        new Method<>(
+            header, "SlowRequests", SlowRequestsRequest.getDefaultInstance(), slowRequests),
+        new Method<>(header, "Quotas", QuotasRequest.getDefaultInstance(), quotas),
+        new Method<>(header, "Describe", DescribeRequest.getDefaultInstance(), describe),
+        new Method<>(
+            header, "RevisionTimes", RevisionTimesRequest.getDefaultInstance(), revisionTimes),
+        new Method<>(header, "History", HistoryRequest.getDefaultInstance(), history));
+  }
+
+  private static final class Method<Q extends Message, R extends Message>
+      extends UnaryOperation<Q> {
+    private final Supplier<ResponseHeader> header;
+    private final Report<Q, R> report;
+
+    Method(Supplier<ResponseHeader> header, String name, Q example, Report<Q, R> report) {
+      super("etcdjpb.Inspect/" + name, example, LearnerPolicy.SERVED);
+      this.header = header;
+      this.report = report;
     }
 
     @Override
@@ -134,24 +140,20 @@ public final class InspectOperations {
 
     @Override
     protected void read(UnaryCall<Q> call) {
-      Source<Q, R> connected = source;
-      if (connected == null) {
-        throw new EtcdException(RpcError.Code.UNIMPLEMENTED, "unknown method " + name());
-      }
       Q request = call.request();
       try {
-        connected.executor.execute(() -> answer(call, request, connected.build));
+        report.executor().execute(() -> respond(call, request));
       } catch (RejectedExecutionException full) {
         throw RefusalReason.MAINTENANCE.exception();
       }
     }
 
-    private void answer(UnaryCall<Q> call, Q request, Function<Q, R> build) {
+    private void respond(UnaryCall<Q> call, Q request) {
       if (call.hasEnded()) {
         return;
       }
       try {
-        Message.Builder response = build.apply(request).toBuilder();
+        Message.Builder response = report.build(request).toBuilder();
         Message complete =
             response
                 .setField(response.getDescriptorForType().findFieldByName("header"), header.get())

@@ -3,6 +3,7 @@ package dev.etcdj.server.api.service.maintenance;
 import dev.etcdj.core.consensus.raftnode.RaftHandle;
 import dev.etcdj.core.consensus.raftnode.RaftView;
 import dev.etcdj.core.consensus.read.LinearizableReads;
+import dev.etcdj.core.node.NodeServices;
 import dev.etcdj.core.statemachine.apply.Applier;
 import dev.etcdj.core.statemachine.space.StoreSpace;
 import dev.etcdj.core.statemachine.state.ReplicatedState;
@@ -34,23 +35,15 @@ public final class StatusReporter {
   private final MemberHealth health;
   private final long quotaConfiguredBytes;
 
-  public StatusReporter(
-      ReplicatedState state,
-      ResponseHeaders headers,
-      RaftHandle raft,
-      Applier applier,
-      StoreSpace space,
-      LinearizableReads readIndex,
-      MemberHealth health,
-      long quotaConfiguredBytes) {
-    this.state = state;
+  public StatusReporter(NodeServices.Parts node, ResponseHeaders headers, MemberHealth health) {
+    this.state = node.machine().state();
     this.headers = headers;
-    this.raft = raft;
-    this.applier = applier;
-    this.space = space;
-    this.readIndex = readIndex;
+    this.raft = node.raft();
+    this.applier = node.machine().applier();
+    this.space = node.machine().space();
+    this.readIndex = node.machine().reads();
     this.health = health;
-    this.quotaConfiguredBytes = quotaConfiguredBytes;
+    this.quotaConfiguredBytes = node.config().requests().quotaBackendBytes();
   }
 
   /// CLUS-130..133.

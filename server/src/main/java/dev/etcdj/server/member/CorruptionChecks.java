@@ -1,8 +1,6 @@
 package dev.etcdj.server.member;
 
 import dev.etcdj.core.consensus.peer.MemberCalls;
-import dev.etcdj.core.consensus.propose.Connections;
-import dev.etcdj.core.consensus.raftnode.RaftHandle;
 import dev.etcdj.core.node.StateMachine;
 import dev.etcdj.raft.check.LostEntries;
 import dev.etcdj.server.cluster.corruption.AutoRefetch;
@@ -16,19 +14,18 @@ import dev.etcdj.server.consensus.peer.HttpPeerCalls;
 import dev.etcdj.server.consensus.peer.PeerClient;
 import dev.etcdj.server.durable.MemberLog;
 import dev.etcdj.server.durable.StartException;
+import dev.etcdj.server.member.core.MemberCore;
 import java.util.Optional;
-import java.util.function.Consumer;
 
-/// Puts the comparisons of the members' stores together. No logic of its own.
-final class StoreChecks {
-  private StoreChecks() {}
-
-  /// Compares what a member that starts has stored, if it has anything, and has the leader compare
-  /// from then on, as the settings want it. Before anything drives the core.
+/// Wires the checks that compare this member's store and log with those of the other members.
+record CorruptionChecks(MemberContext context, MemberCore core, PeerClient client) {
+  /// Compares the store with the others' if the settings ask for it, and schedules the leader's
+  /// periodic comparisons. Call it before any agent runs.
   ///
-  /// @throws StartException when the store differs from another member's (MAINT-61)
-  static void begin(ServerConfig config, RaftHandle raft, StateMachine machine, PeerClient client)
-      throws StartException {
+  /// @throws StartException if the store differs from another member's (MAINT-61)
+  void start() throws StartException {
+    ServerConfig config = context.config();
+    StateMachine machine = core.machine();
     PeerHashes peers =
         new PeerHashes(machine.membership(), client, config.timing().requestTimeoutNanos());
     if (config.corruption().atStart() && machine.applier().appliedIndex() > 0) {
@@ -38,7 +35,7 @@ final class StoreChecks {
       }
     }
     new CorruptionMonitor(
-            raft,
+            core.raft(),
             new ReplicaAlarm(
                 new MemberCalls(machine.membership(), new HttpPeerCalls(client)),
                 new CorruptAlarm(machine.proposer())),
@@ -49,31 +46,32 @@ final class StoreChecks {
         .start(config.corruption(), machine.timers());
   }
 
-  /// Refuses to start a member whose data was rolled back.
+  /// Refuses to start a member whose data was rolled back. It needs the peer port, and must finish
+  /// before any agent runs.
   ///
-  /// @param lost what the other members have reported
-  /// @throws StartException when a running member knows of entries that this one has lost
-  static void requireNoRollback(Optional<LostEntries> lost) throws StartException {
+  /// @throws StartException if a running member knows of entries that this one has lost
+  void requireNoRollback() throws StartException {
+    Optional<LostEntries> lost = core.findLostEntries().join();
     if (lost.isPresent()) {
       throw new StartException(lost.get().getMessage() + "; " + MemberLog.REPAIR_MEMBER);
     }
   }
 
-  /// Has the member act on its own alarm, see [AutoRefetch].
-  static void autoRefetch(
-      RaftHandle raft,
-      StateMachine machine,
-      Connections connections,
-      boolean refetched,
-      Consumer<Throwable> end) {
-    new AutoRefetch(
-            raft,
-            machine.membership(),
-            machine.state().alarms(),
-            machine.proposer(),
-            connections,
-            refetched,
-            end)
-        .start(machine.timers());
+  /// Lets the member act on its own CORRUPT alarm, if the settings ask for it.
+  ///
+  /// @param refetched whether this start has fetched the store again
+  void startAutoRefetch(boolean refetched) {
+    if (context.config().corruption().autoRefetch()) {
+      StateMachine machine = core.machine();
+      new AutoRefetch(
+              core.raft(),
+              machine.membership(),
+              machine.state().alarms(),
+              machine.proposer(),
+              core.health(),
+              refetched,
+              context.lifecycle()::fail)
+          .start(machine.timers());
+    }
   }
 }

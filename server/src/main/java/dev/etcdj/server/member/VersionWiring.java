@@ -1,0 +1,29 @@
+package dev.etcdj.server.member;
+
+import dev.etcdj.core.consensus.propose.Timers;
+import dev.etcdj.core.node.StateMachine;
+import dev.etcdj.server.cluster.version.Version;
+import dev.etcdj.server.cluster.version.VersionMonitor;
+import dev.etcdj.server.config.ServerConfig;
+
+/// Wires the monitor with which the leader decides the cluster version.
+final class VersionWiring {
+  private final VersionMonitor monitor;
+
+  VersionWiring(CoreParts parts) {
+    StateMachine machine = parts.core.machine();
+    this.monitor =
+        new VersionMonitor(
+            machine.membership(),
+            parts.core.raft(),
+            machine.proposer(),
+            parts.transport.client(),
+            machine.state().downgrade(),
+            Version.ETCD);
+    parts.events.onTermBegan(monitor::termBegan);
+  }
+
+  void start(ServerConfig config, Timers timers) {
+    monitor.start(timers, config.timing().downgradeCheckNanos());
+  }
+}
