@@ -14,8 +14,8 @@ import dev.etcdj.core.lease.LocalLeader;
 import java.util.function.BiConsumer;
 import java.util.function.LongSupplier;
 
-/// Assembles the parts of a [Node] that renew, expire and checkpoint leases, and that send their
-/// remaining times to the next leader.
+/// Assembles the parts of a [CoreNode] that renew, expire and checkpoint leases, and that send
+/// their remaining times to the next leader.
 final class LeaseTasks {
   final LeaseRenewals renewals;
   final LeaseTimeTransfer timeTransfer;

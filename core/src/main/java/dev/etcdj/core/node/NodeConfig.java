@@ -1,6 +1,6 @@
 package dev.etcdj.core.node;
 
-/// The settings of a [Node]. Most of them correspond to flags of etcd.
+/// The settings of a [CoreNode]. Most of them correspond to flags of etcd.
 public record NodeConfig(Timing timing, Requests requests, Retention retention, Role role) {
   /// @param requestTimeoutNanos how long a proposal or a read waits before it fails
   /// @param leaseCheckpointNanos the interval between checkpoints of a lease; `Long.MAX_VALUE` for

@@ -2,7 +2,7 @@ package dev.etcdj.core.node;
 
 import java.util.function.LongSupplier;
 
-/// The bounds of a [Node]'s queues and caches.
+/// The bounds of a [CoreNode]'s queues and caches.
 public record NodeLimits(Queues queues, Requests requests, Raft raft, Watch watch, Index index) {
   /// The capacities of the agents' input queues.
   ///

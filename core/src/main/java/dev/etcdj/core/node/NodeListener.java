@@ -4,8 +4,8 @@ import dev.etcdj.mvcc.KvStore;
 import dev.etcdj.mvcc.StoreMetrics;
 import java.util.function.BooleanSupplier;
 
-/// Receives the events of a [Node]. The methods that return a wrapper let metrics and tests observe
-/// the calls between the node's parts.
+/// Receives the events of a [CoreNode]. The methods that return a wrapper let metrics and tests
+/// observe the calls between the node's parts.
 public interface NodeListener extends StateMachine.Listener {
   /// Wraps the sink that passes events from the store to the watchers.
   default KvStore.EventSink wrapEventSink(KvStore.EventSink next) {
@@ -28,7 +28,7 @@ public interface NodeListener extends StateMachine.Listener {
   /// @param commitNanos how long the store's commit took
   default void snapshotSaved(long collectNanos, long commitNanos) {}
 
-  /// This member was removed from the cluster. Runs on the apply loop or in [Node#start].
+  /// This member was removed from the cluster. Runs on the apply loop or in [CoreNode#start].
   void removed();
 
   /// The node has a fatal error and must be stopped. Any thread may call it, more than once.

@@ -27,9 +27,9 @@ import dev.etcdj.mvcc.watch.WatchHub;
 import java.util.ArrayList;
 import java.util.List;
 
-/// The RPCs of the `KV`, `Watch`, `Lease` and `Auth` services of a [Node], and the pipeline that
-/// runs their calls. A transport adapter looks up an operation, and uses the [#pipeline] to create
-/// a lifecycle for each call.
+/// The RPCs of the `KV`, `Watch`, `Lease` and `Auth` services of a [CoreNode], and the pipeline
+/// that runs their calls. A transport adapter looks up an operation, and uses the [#pipeline] to
+/// create a lifecycle for each call.
 public final class NodeServices {
   private final Pipeline pipeline;
   private final ResponseHeaders headers;

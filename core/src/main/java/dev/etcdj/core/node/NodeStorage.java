@@ -12,7 +12,7 @@ import java.util.List;
 import java.util.function.BiFunction;
 import java.util.function.LongConsumer;
 
-/// The opened WAL and store of a [Node].
+/// The opened WAL and store of a [CoreNode].
 ///
 /// @param file the store's path, for error messages
 /// @param installer creates the installer that replaces the state with a snapshot from the leader

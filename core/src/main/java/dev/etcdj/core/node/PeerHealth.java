@@ -1,7 +1,8 @@
 package dev.etcdj.core.node;
 
-/// Provides the information about other members that a [Node] needs for elections, leader transfers
-/// and lease checkpoints. The defaults treat all members as healthy and equal. No method may block.
+/// Provides the information about other members that a [CoreNode] needs for elections, leader
+/// transfers and lease checkpoints. The defaults treat all members as healthy and equal. No method
+/// may block.
 public interface PeerHealth {
   /// Whether member `id` can serve clients, and so may become the next leader.
   default boolean canServe(long id) {

@@ -7,7 +7,7 @@ import dev.etcdj.core.membership.PeerDirectory;
 import java.util.List;
 import java.util.function.Supplier;
 
-/// Forwards membership changes to the transport, once the [Node] has started.
+/// Forwards membership changes to the transport, once the [CoreNode] has started.
 ///
 /// A joining member applies its first entries while [#open] runs. The lock ensures that their
 /// changes are neither missed nor overwritten. No thread blocks while it holds the lock.

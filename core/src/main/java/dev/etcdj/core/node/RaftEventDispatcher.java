@@ -12,7 +12,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
 
-/// Dispatches the Raft loop's events to the parts of a [Node], and logs and counts leader
+/// Dispatches the Raft loop's events to the parts of a [CoreNode], and logs and counts leader
 /// transfers. The parts are built after the Raft loop, so they come from suppliers.
 final class RaftEventDispatcher implements RaftEvents {
   private final TraceSink trace;

@@ -3,7 +3,7 @@ package dev.etcdj.core.node;
 import dev.etcdj.core.agent.Wakeup;
 import java.util.List;
 
-/// The wake-up signal of each agent of a [Node]. The signals are created before the agents.
+/// The wake-up signal of each agent of a [CoreNode]. The signals are created before the agents.
 public record Wakeups(
     Wakeup backend,
     Wakeup compaction,

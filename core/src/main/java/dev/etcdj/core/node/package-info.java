@@ -1,6 +1,6 @@
 /// Assembles a member from the other packages, without sockets and without threads.
 ///
-/// Read in this order: [StateMachine] (the state, the apply loop, proposals and reads), [Node]
+/// Read in this order: [StateMachine] (the state, the apply loop, proposals and reads), [CoreNode]
 /// (adds Raft, the WAL, watches and leases), then [NodeServices] (adds the RPCs).
 ///
 /// The owner of a node supplies its [NodeStorage], its clock and its peers, and drives its agents.

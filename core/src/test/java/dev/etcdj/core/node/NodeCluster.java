@@ -46,7 +46,7 @@ final class NodeCluster implements AutoCloseable {
   private static final long CLUSTER_ID = 0xc1;
   private static final List<Long> IDS = List.of(1L, 2L, 3L);
 
-  private final Map<Long, Node> nodes = new LinkedHashMap<>();
+  private final Map<Long, CoreNode> nodes = new LinkedHashMap<>();
   private final List<Agent> agents = new ArrayList<>();
   private final Queue<Runnable> tasks = new ArrayDeque<>();
   private final Random random = new Random(1);
@@ -57,21 +57,21 @@ final class NodeCluster implements AutoCloseable {
 
   NodeCluster() {
     IDS.forEach(id -> nodes.put(id, newNode(id)));
-    for (Node node : nodes.values()) {
+    for (CoreNode node : nodes.values()) {
       node.storageAgents().forEach(driven -> agents.add(driven.agent()));
       node.loopAgents().forEach(driven -> agents.add(driven.agent()));
       node.start();
     }
   }
 
-  private Node newNode(long id) {
+  private CoreNode newNode(long id) {
     PeerCalls noCalls = (_, _, _, _, answer) -> answer.done(0, new byte[0]);
-    return new Node(
+    return new CoreNode(
         TestSettings.config(HEARTBEAT_NANOS, -1),
         TestSettings.limits(1 << 20),
         newStorage(id),
         new Wakeups(),
-        new Node.Dependencies(
+        new CoreNode.Dependencies(
             () -> nowNanos, random::nextInt, TraceSink.NONE, new Network(), noCalls),
         new Events(),
         new PeerHealth() {},
@@ -112,7 +112,7 @@ final class NodeCluster implements AutoCloseable {
 
   /// Returns a client of member `id`, whose calls are all admitted.
   NodeClient connect(long id) {
-    Node node = nodes.get(id);
+    CoreNode node = nodes.get(id);
     StateMachine machine = node.machine();
     SimpleTokens tokens = new SimpleTokens(Long.MAX_VALUE, () -> nowNanos, random::nextBytes);
     NodeServices.Options options =
@@ -157,7 +157,7 @@ final class NodeCluster implements AutoCloseable {
 
   @Override
   public void close() {
-    nodes.values().forEach(Node::close);
+    nodes.values().forEach(CoreNode::close);
   }
 
   private final class Network implements PeerTransport {

@@ -19,8 +19,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /// Guarantee: `core` alone, with a policy that admits everything, serves a put, a linearizable
-/// range and a watch. Method: three [Node]s on one thread, with a clock and a network that the test
-/// controls. Member 1 leads.
+/// range and a watch. Method: three [CoreNode]s on one thread, with a clock and a network that the
+/// test controls. Member 1 leads.
 class NodeClusterTest {
   private static final ByteString KEY = ByteString.copyFromUtf8("key");
   private static final ByteString VALUE = ByteString.copyFromUtf8("value");

@@ -2,7 +2,7 @@ package dev.etcdj.server.member;
 
 import dev.etcdj.core.consensus.raftnode.RaftLoop;
 import dev.etcdj.core.consensus.raftnode.RaftTraceLog;
-import dev.etcdj.core.node.Node;
+import dev.etcdj.core.node.CoreNode;
 import dev.etcdj.core.node.StateMachine;
 import dev.etcdj.proto.check.StorageException;
 import dev.etcdj.server.cluster.version.Version;
@@ -55,7 +55,7 @@ final class CoreParts {
     Random random = new Random(new SecureRandom().nextLong());
     HttpPeerCalls calls = new HttpPeerCalls(transport.client());
     var dependencies =
-        new Node.Dependencies(clock, random::nextInt, new RaftTraceLog(), transport, calls);
+        new CoreNode.Dependencies(clock, random::nextInt, new RaftTraceLog(), transport, calls);
     Limits limits = Limits.within(context.memory());
     try {
       // This reads all stored data, so it can find damage that opening the files did not.

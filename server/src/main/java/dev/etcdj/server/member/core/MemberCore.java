@@ -7,7 +7,7 @@ import dev.etcdj.core.consensus.peer.MemberCalls;
 import dev.etcdj.core.consensus.peer.PeerCalls;
 import dev.etcdj.core.consensus.raftnode.RaftLoop;
 import dev.etcdj.core.membership.MemberReplacedException;
-import dev.etcdj.core.node.Node;
+import dev.etcdj.core.node.CoreNode;
 import dev.etcdj.core.node.NodeStorage;
 import dev.etcdj.core.node.PeerHealth;
 import dev.etcdj.core.node.StateMachine;
@@ -53,7 +53,8 @@ import java.util.function.BiConsumer;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
-/// A member without ports and threads: a [Node], with admission, health and the cluster's checks.
+/// A member without ports and threads: a [CoreNode], with admission, health and the cluster's
+/// checks.
 ///
 /// The owner drives the [#agents] and then calls [#start]. To shut down, it calls [#stop], stops
 /// driving the agents, and calls [#close].
@@ -64,8 +65,8 @@ public final class MemberCore implements AutoCloseable {
   private final ServerConfig config;
   private final MemberStorage storage;
   private final Wakeup watermarksWakeup = new Wakeup();
-  private final Node node;
-  private final Node.Dependencies dependencies;
+  private final CoreNode node;
+  private final CoreNode.Dependencies dependencies;
   private final CoreListener listener;
 
   /// Last of the entries by which `--force-new-cluster` has removed the others, else 0.
@@ -89,7 +90,7 @@ public final class MemberCore implements AutoCloseable {
       Limits limits,
       MemberStorage storage,
       Wakeups wakeups,
-      Node.Dependencies dependencies,
+      CoreNode.Dependencies dependencies,
       CoreListener listener) {
     this.config = config;
     this.storage = storage;
@@ -103,7 +104,7 @@ public final class MemberCore implements AutoCloseable {
         new SlowSyncs(
             config.timing().leaderFsyncLimitNanos(), listener.walMetrics(), clock.getAsLong());
     this.node =
-        new Node(
+        new CoreNode(
             NodeSettings.of(config),
             limits.node(),
             nodeStorage(),
@@ -397,7 +398,7 @@ public final class MemberCore implements AutoCloseable {
         lag::nanos);
   }
 
-  public Node node() {
+  public CoreNode node() {
     return node;
   }
 

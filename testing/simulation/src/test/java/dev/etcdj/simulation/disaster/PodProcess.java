@@ -7,7 +7,7 @@ import dev.etcdj.core.agent.Wakeup;
 import dev.etcdj.core.consensus.peer.PeerCalls;
 import dev.etcdj.core.consensus.propose.Timers;
 import dev.etcdj.core.membership.MemberReplacedException;
-import dev.etcdj.core.node.Node;
+import dev.etcdj.core.node.CoreNode;
 import dev.etcdj.core.node.StateMachine;
 import dev.etcdj.core.node.Wakeups;
 import dev.etcdj.mvcc.backend.BackendOptions;
@@ -247,8 +247,8 @@ final class PodProcess implements AutoJoin.Host {
   }
 
   private void assemble(StartPlan plan, MemberStorage storage, Wakeups wakeups) {
-    Node.Dependencies seams =
-        new Node.Dependencies(
+    CoreNode.Dependencies seams =
+        new CoreNode.Dependencies(
             world.time::now,
             random.split()::nextInt,
             TraceSink.NONE,

@@ -3,7 +3,7 @@ package dev.etcdj.simulation.world;
 import dev.etcdj.core.agent.DrivenAgent;
 import dev.etcdj.core.consensus.peer.PeerCalls;
 import dev.etcdj.core.login.Credentials;
-import dev.etcdj.core.node.Node;
+import dev.etcdj.core.node.CoreNode;
 import dev.etcdj.core.node.NodeServices;
 import dev.etcdj.core.node.StateMachine;
 import dev.etcdj.core.node.Wakeups;
@@ -146,7 +146,7 @@ public final class Member {
             world.scenario().newMemberLimits(),
             storage,
             wakeups,
-            new Node.Dependencies(
+            new CoreNode.Dependencies(
                 clock,
                 random.split()::nextInt,
                 TraceSink.NONE,

@@ -37,7 +37,7 @@ import java.util.function.LongSupplier;
 /// The owner drives the [#storageAgents] and the [#loopAgents], passes the other members' messages
 /// to [#raft], and calls [#start]. To shut down, it stops the [#machine], stops driving the agents,
 /// and calls [#close].
-public final class Node implements AutoCloseable {
+public final class CoreNode implements AutoCloseable {
   /// As in etcd, a watch response may exceed the request limit by this much before it is split.
   private static final int FRAGMENT_OVERHEAD_BYTES = 512 << 10;
 
@@ -71,7 +71,7 @@ public final class Node implements AutoCloseable {
 
   /// @param storage the opened WAL and store; the backend must call `wakeups.backend()` when it has
   ///     work
-  public Node(
+  public CoreNode(
       NodeConfig config,
       NodeLimits limits,
       NodeStorage storage,
@@ -232,7 +232,7 @@ public final class Node implements AutoCloseable {
             () -> machine.state().kv().nanosUntilDue());
     Agent walSync =
         new ChainedAgent(
-            new FunctionAgent("wal-sync", walWriter::doWork, Node::never),
+            new FunctionAgent("wal-sync", walWriter::doWork, CoreNode::never),
             walWriter::isLightlyLoaded,
             List.of(wakeups.raft(), wakeups.apply()));
     return List.of(
@@ -246,9 +246,10 @@ public final class Node implements AutoCloseable {
             wakeups.watch()),
         new DrivenAgent(walSync, wakeups.wal()),
         new DrivenAgent(
-            new FunctionAgent("wal-read", reader::doWork, Node::never), wakeups.walRead()),
+            new FunctionAgent("wal-read", reader::doWork, CoreNode::never), wakeups.walRead()),
         new DrivenAgent(
-            new FunctionAgent("wal-segments", preparer::doWork, Node::never), wakeups.segments()));
+            new FunctionAgent("wal-segments", preparer::doWork, CoreNode::never),
+            wakeups.segments()));
   }
 
   /// The apply loop, the timers and the Raft loop, in the order in which they must be started.
