@@ -9,9 +9,8 @@ import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.proto.status.RpcError;
 import org.jspecify.annotations.Nullable;
 
-/// Authenticates and authorizes callers. It delegates both decisions: an [Authenticator] identifies
-/// the caller, and [AuthState] checks its permissions. While authentication is disabled, each step
-/// only reads a flag.
+/// Authenticates and authorizes callers. An [Authenticator] identifies the caller, and [AuthState]
+/// checks the caller's permissions. While authentication is disabled, both steps are skipped.
 public final class Access {
   private static final ReadCallback IGNORED =
       new ReadCallback() {
@@ -30,7 +29,9 @@ public final class Access {
     this.state = state;
   }
 
-  /// Returns the caller's identity, or null if it is not known yet and `callback` will be called.
+  /// Returns the caller's identity, or [AuthInfo#NONE] while authentication is disabled. Returns
+  /// null if this member has not yet applied the entry that created the caller's token; `callback`
+  /// is then called when the wait for that entry ends.
   public @Nullable AuthInfo authenticate(Call call, ReadCallback callback) {
     if (!state.auth().current().enabled()) {
       return AuthInfo.NONE;
@@ -42,12 +43,14 @@ public final class Access {
     return principal;
   }
 
-  /// Authenticates the caller, or treats it as anonymous if `operation` ignores its identity.
+  /// Authenticates the caller. If `operation` does not need the caller's identity, returns
+  /// [AuthInfo#NONE] without checking the credentials.
   @Nullable AuthInfo authenticate(Operation<?> operation, Call call, ReadCallback callback) {
     return operation.identifiesCaller() ? authenticate(call, callback) : AuthInfo.NONE;
   }
 
-  /// Authenticates a caller without waiting. A token that is still unknown is invalid.
+  /// Authenticates the caller without waiting. Throws `INVALID_AUTH_TOKEN` if this member has not
+  /// yet applied the entry that created the caller's token.
   AuthInfo authenticateNow(Operation<?> operation, Call call) {
     AuthInfo principal = authenticate(operation, call, IGNORED);
     if (principal == null) {
@@ -60,23 +63,24 @@ public final class Access {
     return state.auth().current();
   }
 
-  /// Compares by identity, because each change of users or roles replaces the immutable
-  /// [AuthState].
+  /// Whether users or roles have changed since `earlier` was read. Comparing the references is
+  /// enough, because [AuthState] is immutable and each change creates a new instance.
   @SuppressWarnings("ReferenceEquality")
   boolean hasChangedSince(@Nullable AuthState earlier) {
     return authState() != earlier;
   }
 
-  /// Authenticates and authorizes the caller. If this returns false, either the call has been ended
-  /// with the error, or `callback` will be called and must repeat the check.
+  /// Authenticates and authorizes the caller, and returns true if both succeed. False has two
+  /// meanings. Either a check has failed, and the call was ended with the error. Or the caller's
+  /// token is not known yet, and `callback` will be called and must repeat the check.
   public <Q extends MessageLite> boolean passesAuthorization(
       Operation<Q> operation, Q request, Call call, ReadCallback callback) {
     return authorizeOrFail(operation, request, call, callback) != null;
   }
 
-  /// Works like [#passesAuthorization], but returns the caller's identity, or null instead of
-  /// false. It ends the call rather than throwing, because it also runs in callbacks, where no code
-  /// would send the error to the client.
+  /// Works like [#passesAuthorization], but returns the caller's identity instead of true, and null
+  /// instead of false. If a check fails, this method ends the call and does not throw. It also runs
+  /// in callbacks, where no code would catch the exception and send the error to the client.
   public <Q extends MessageLite> @Nullable AuthInfo authorizeOrFail(
       Operation<Q> operation, Q request, Call call, ReadCallback callback) {
     try {
@@ -91,7 +95,7 @@ public final class Access {
     }
   }
 
-  /// @throws EtcdException if `principal` lacks the permission
+  /// @throws EtcdException if `principal` lacks the request's [Operation#upfrontPermission]
   <Q extends MessageLite> void authorize(AuthInfo principal, Operation<Q> operation, Q request) {
     EtcdException refusal = permissionError(principal, operation, request);
     if (refusal != null) {
@@ -99,7 +103,8 @@ public final class Access {
     }
   }
 
-  /// Returns an error if `principal` lacks [Operation#upfrontPermission], and otherwise null.
+  /// Returns an error if `principal` lacks the request's [Operation#upfrontPermission]. Returns
+  /// null if `principal` has the permission, or if authentication is disabled.
   public <Q extends MessageLite> @Nullable EtcdException permissionError(
       AuthInfo principal, Operation<Q> operation, Q request) {
     AuthState auth = state.auth().current();
@@ -108,8 +113,9 @@ public final class Access {
         : null;
   }
 
-  /// Throws if users or roles have changed since `principal` was authenticated. The caller may have
-  /// lost the permission for the data that was read in the meantime (KV-50).
+  /// Throws `AUTH_OLD_REVISION` if users or roles have changed since `principal` was authenticated.
+  /// A read calls this before it responds, because the change may have revoked the caller's
+  /// permission for the keys that were read (KV-50).
   public static void requireCurrentAuthRevision(AuthInfo principal, ReplicatedState state) {
     if (principal.revision() != 0 && principal.revision() != state.auth().current().revision()) {
       throw RpcError.AUTH_OLD_REVISION.exception();

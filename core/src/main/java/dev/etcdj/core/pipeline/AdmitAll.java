@@ -12,8 +12,9 @@ import java.util.function.Consumer;
 import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
 
-/// The policy without overload control. It admits every call, counts no memory, and reads the store
-/// on the call's event loop. Only the bounded queues of `core` can still refuse a request.
+/// An [OverloadPolicy] that limits nothing. It admits every call, does not track memory, and reads
+/// the store on the call's event loop. A request can still be refused when one of the bounded
+/// queues in `core` is full, such as the queue of proposals.
 public final class AdmitAll implements OverloadPolicy {
   @Override
   public UnaryPermit acquire(UnaryLifecycle<?> call) {
@@ -38,7 +39,7 @@ public final class AdmitAll implements OverloadPolicy {
     public void checkServingWhenFull() {}
 
     @Override
-    public boolean admitRequest(int requestBytes, boolean needsLog) {
+    public boolean admitRequest(int requestBytes, boolean dependsOnApply) {
       return true;
     }
 

@@ -6,27 +6,27 @@ import dev.etcdj.proto.status.RpcError;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Chooses the error that a client gets when the server ends its call. The server never uses
-/// `CANCELED` for its own decisions, because the client would take that for its own cancellation.
+/// The errors that a client gets when the server ends a call. The server never ends a call with
+/// `CANCELED`, because the client would conclude that it had canceled the call itself.
 public final class CallErrors {
   private static final Logger LOG = LoggerFactory.getLogger(CallErrors.class);
 
   private CallErrors() {}
 
-  /// Ends `call` with the error for an exception that its operation threw. Other calls are not
-  /// affected.
+  /// Ends `call` because its operation threw `cause`. The client gets the error that [#of] returns.
+  /// Other calls are not affected.
   public static void failCall(Call call, String operation, RuntimeException cause) {
     call.fail(of(operation, cause));
   }
 
-  /// Converts an exception to the error for the client. Any other exception than an [EtcdException]
-  /// is logged and becomes an internal error.
+  /// Converts an exception to the error for the client. An [EtcdException] is returned unchanged.
+  /// Any other exception is logged and becomes an internal error.
   public static EtcdException of(String operation, RuntimeException cause) {
     if (cause instanceof EtcdException error) {
       return error;
     }
     var line = LOG.atError();
-    // The message of a storage error explains it, so the stack trace is left out.
+    // A StorageException is logged without a stack trace, because its message explains the failure.
     line =
         cause instanceof StorageException
             ? line.addKeyValue("error", cause.getMessage())
@@ -35,18 +35,18 @@ public final class CallErrors {
     return new EtcdException(RpcError.Code.INTERNAL, "internal error");
   }
 
-  /// The error for when the member is stopping, or the state that the call waited on was closed
-  /// without a replacement.
+  /// The error for a call that cannot finish because the member is stopping, or because a component
+  /// that the call needs was closed for good.
   public static EtcdException stopped() {
     return RpcError.STOPPED.exception();
   }
 
-  /// The error for a call that requires a leader while there is none.
+  /// The error for a call that requires a leader, when this member knows no leader.
   static EtcdException noLeader() {
     return RpcError.NO_LEADER.exception();
   }
 
-  /// Whether clients take `error` to mean that the request changed nothing and may be sent again.
+  /// Whether `error` tells the client that the request changed nothing and may be sent again.
   static boolean isSafeToRetry(EtcdException error) {
     String text = error.text();
     return text.equals(RpcError.REQUEST_TOO_MANY_REQUESTS.text())
@@ -55,14 +55,15 @@ public final class CallErrors {
         || text.equals(RpcError.PROPOSAL_DROPPED.text());
   }
 
-  /// Whether `error` is one of the timeouts of a proposal that was not applied in time (KV-25).
+  /// Whether `error` is one of the timeout errors, which a client gets if its proposal was not
+  /// applied in time (KV-25).
   public static boolean isTimeout(EtcdException error) {
     return error.text().startsWith(RpcError.TIMEOUT.text())
         || error.text().equals(RpcError.CONTEXT_DEADLINE_EXCEEDED.text());
   }
 
-  /// The error for a request that may have been applied, and whose response cannot be delivered. It
-  /// is the timeout, because etcd's clients treat that as an unknown outcome.
+  /// The error for a request that may have been applied, but whose response cannot be delivered. It
+  /// is the timeout error, because etcd's clients treat a timeout as an unknown outcome.
   public static EtcdException outcomeUnknown() {
     return RpcError.TIMEOUT.exception();
   }

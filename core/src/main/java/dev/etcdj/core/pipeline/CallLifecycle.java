@@ -8,10 +8,12 @@ import java.util.Objects;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
-/// The base class of unary and streaming calls, on every transport. A call is admitted, finishes
-/// once with a response or an error, and is closed once, which releases everything that it holds.
+/// The base class of unary and streaming calls, on every transport. A call is first admitted, which
+/// gives it a [Permit]. It then ends once, with a response or an error. Finally it is closed, which
+/// releases all its resources.
 ///
-/// An adapter calls [#admit] when the call opens and [#close] when the transport is done with it.
+/// The transport's adapter calls [#admit] when the call opens, and [#close] when the transport has
+/// finished with the call.
 @OwnedBy("event-loop")
 public abstract sealed class CallLifecycle<P extends Permit> implements Call
     permits UnaryLifecycle, StreamLifecycle {
@@ -21,7 +23,8 @@ public abstract sealed class CallLifecycle<P extends Permit> implements Call
   private @Nullable Runnable onClose;
   private String user = "";
 
-  /// Set once, by the thread that ends the call: the event loop or the worker of a large read.
+  /// Whether the call has ended. It is set once, either by the event loop or by the worker thread
+  /// that sends the response of a large read.
   private final AtomicBoolean finished = new AtomicBoolean();
 
   CallLifecycle(Pipeline pipeline, CallOrigin origin) {
@@ -29,9 +32,9 @@ public abstract sealed class CallLifecycle<P extends Permit> implements Call
     this.origin = origin;
   }
 
-  /// Acquires the call's permit.
+  /// Acquires the call's permit from the [OverloadPolicy].
   ///
-  /// @return false if the call was refused, in which case the error has been sent
+  /// @return false if the policy refused the call. The error has then been sent to the client
   public final boolean admit() {
     try {
       permit = acquirePermit(pipeline.policy());
@@ -42,8 +45,8 @@ public abstract sealed class CallLifecycle<P extends Permit> implements Call
     }
   }
 
-  /// Admits the call with a permit that was already acquired. Nested calls, such as those that a
-  /// lock request makes, use this.
+  /// Admits the call with a permit that was already acquired. This is for nested calls, which the
+  /// server makes on behalf of another call, such as the transactions of a `Lock` request.
   public final void admit(P acquired) {
     permit = acquired;
   }
@@ -59,9 +62,9 @@ public abstract sealed class CallLifecycle<P extends Permit> implements Call
     return Objects.requireNonNull(permit, "the call was not admitted");
   }
 
-  /// Checks the [Preconditions], and ends the call if one fails.
+  /// Checks the [Preconditions], and ends the call if a check fails.
   ///
-  /// @return false if the call has ended, for this or an earlier reason
+  /// @return false if a check has failed, or if the call had already ended
   final boolean passesPreconditions() {
     try {
       if (!hasEnded()) {
@@ -89,19 +92,20 @@ public abstract sealed class CallLifecycle<P extends Permit> implements Call
     user = name;
   }
 
-  /// The user's name; empty until the caller is authenticated. Another thread may see an older
-  /// value.
+  /// The name of the authenticated user; empty until the caller is authenticated. A thread other
+  /// than the event loop may see an older value.
   public final String authenticatedUser() {
     return user;
   }
 
-  /// The authenticated user, or else the common name in the client's certificate. It is empty if
-  /// there is neither.
+  /// The name of the authenticated user if there is one, and otherwise the common name in the
+  /// client's certificate. Empty if there is neither.
   public final String user() {
     return user.isEmpty() ? Objects.requireNonNullElse(caller().certificateName(), "") : user;
   }
 
-  /// The client's IP address and port. It is `@` on a Unix socket, as in etcd's log.
+  /// The client's IP address and port. A client without an IP address, such as one on a Unix
+  /// socket, is shown as `@`, as in etcd's log.
   public final String address() {
     if (!(caller().peer() instanceof InetSocketAddress peer)) {
       return "@";
@@ -111,7 +115,8 @@ public abstract sealed class CallLifecycle<P extends Permit> implements Call
         : InetAddresses.toUriString(peer.getAddress()) + ":" + peer.getPort();
   }
 
-  /// Releases the call's resources after its last byte was sent or its client has left. Idempotent.
+  /// Releases the call's resources. The transport's adapter calls this after the last byte was
+  /// sent, or when the client has left. Idempotent.
   public final void close() {
     var _ = finish();
     release();
@@ -124,7 +129,8 @@ public abstract sealed class CallLifecycle<P extends Permit> implements Call
     }
   }
 
-  /// Cancels what the call waits for and calls [#runCloseActions]. Idempotent.
+  /// Releases the state that the subclass holds, such as a pending proposal or the stream's
+  /// handler, and calls [#runCloseActions]. Idempotent.
   abstract void release();
 
   final void runCloseActions() {
@@ -137,13 +143,13 @@ public abstract sealed class CallLifecycle<P extends Permit> implements Call
 
   /// Marks the call as ended. Thread-safe.
   ///
-  /// @return true only the first time. The thread that gets true must send the response or the
-  ///     status
+  /// @return true only the first time. Only the thread that gets true may send the call's response
+  ///     or final status
   final boolean finish() {
     return !finished.get() && finished.compareAndSet(false, true);
   }
 
-  /// Ends the call because its operation threw.
+  /// Ends the call with an error, because its operation threw the exception `cause`.
   final void onException(RuntimeException cause) {
     CallErrors.failCall(this, operation().name(), cause);
   }

@@ -2,33 +2,37 @@ package dev.etcdj.core.pipeline;
 
 import org.jspecify.annotations.Nullable;
 
-/// The client, connection and event loop of a request. A call that is made on behalf of another
-/// call inherits its origin.
+/// Where a call comes from: its client, its connection and its event loop. If the server makes a
+/// nested call on behalf of another call, as it does for a `Lock` request, the nested call has the
+/// origin of the outer call.
 public interface CallOrigin {
   /// The client's credentials and address.
   Caller caller();
 
-  /// Whether the client has sent `hasleader: true`, so that the call must fail while there is no
-  /// leader (WATCH-100).
+  /// Whether the client has sent the metadata `hasleader: true`. If so, the call must fail while
+  /// this member has no leader (WATCH-100).
   boolean requiresLeader();
 
   /// The `client-api-version` metadata, or null if the client has sent none.
   byte @Nullable [] clientApiVersion();
 
-  /// Whether the client says that it only inspects the member, as `etcdctl-j doctor` does.
+  /// Whether the call's metadata says that the client is a diagnostic tool, such as `etcdctl-j
+  /// doctor`. The server may leave such calls out of its rankings of the heaviest requests.
   default boolean claimsToInspect() {
     return false;
   }
 
-  /// An opaque key that is equal for all calls of one connection.
+  /// An object that identifies the call's connection. Calls on the same connection return equal
+  /// objects.
   Object connection();
 
-  /// Closes the connection of a client that does not read its response, which frees the response's
-  /// memory. Does nothing if there is no connection. Thread-safe.
+  /// Closes the client's connection. Overload control uses this to free the memory of a response
+  /// that the client does not read. Does nothing if the call has no connection. Thread-safe.
   default void disconnect() {}
 
-  /// A number that changes whenever the client accepts bytes of this call. Must be called on the
-  /// call's event loop.
+  /// Returns a number that changes whenever the client accepts more bytes of this call's responses.
+  /// Comparing two values shows whether the client is still reading. Must be called on the call's
+  /// event loop.
   default long sendProgress() {
     return 0;
   }

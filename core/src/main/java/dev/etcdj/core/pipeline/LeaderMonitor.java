@@ -3,14 +3,14 @@ package dev.etcdj.core.pipeline;
 import dev.etcdj.core.consensus.propose.Timers;
 import dev.etcdj.core.consensus.raftnode.RaftHandle;
 
-/// Checks once per election timeout whether there is a leader. After three checks in a row without
-/// one, it ends the streams that require a leader (WATCH-101).
+/// Checks once per election timeout whether this member knows a leader. If three checks in a row
+/// find no leader, it ends the streams whose clients require a leader (WATCH-101).
 public final class LeaderMonitor {
   private static final int CHECKS = 3;
 
   private final RaftHandle raft;
   private final OpenStreams streams;
-  // Consecutive checks that found no leader. Only the timer thread accesses it.
+  // The number of consecutive checks that found no leader. Only the timer thread accesses it.
   private int missed;
 
   public LeaderMonitor(

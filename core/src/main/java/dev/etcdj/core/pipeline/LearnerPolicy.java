@@ -1,7 +1,7 @@
 package dev.etcdj.core.pipeline;
 
-/// Whether a learner serves an RPC (CLUS-80). It does not apply to a replica, which is a learner
-/// that serves all RPCs.
+/// Whether a learner serves an RPC (CLUS-80). A learner that runs with `--replica` ignores this
+/// policy and serves all RPCs.
 public enum LearnerPolicy {
   /// A learner serves the call as a voter does.
   SERVED,

@@ -6,10 +6,11 @@ import java.util.function.Consumer;
 import java.util.function.Predicate;
 
 /// Tracks the open streams, so that the member can end them when it loses the leader or shuts down.
-/// It holds one entry per stream. Thread-safe.
+/// Thread-safe.
 public final class OpenStreams {
-  /// @param requiresLeader whether the stream must end while there is no leader (WATCH-100)
-  /// @param endless whether the stream lasts until its client ends it
+  /// @param requiresLeader whether the stream must end when this member has no leader (WATCH-100)
+  /// @param endless whether the stream stays open until the client ends it, as a `Watch` stream
+  ///     does
   private record Kind(boolean requiresLeader, boolean endless) {}
 
   private final Map<Call, Kind> streams = new ConcurrentHashMap<>();
@@ -29,13 +30,17 @@ public final class OpenStreams {
     streams.remove(stream);
   }
 
-  /// Ends the streams that require a leader, because there has been none for too long.
+  /// Ends the streams that require a leader. [LeaderMonitor] calls this when this member has had no
+  /// leader for too long. A watch sends a last progress notification before it ends.
   void leaderLost() {
     end(Kind::requiresLeader, stream -> stream.endForFailover(CallErrors.noLeader()));
   }
 
-  /// Prepares for shutdown: ends all endless streams, including those that open later. Streams that
-  /// respond to a single request may finish.
+  /// Prepares for shutdown: ends all bidirectional streams, such as `Watch`, including those that
+  /// open later. Streams that respond to a single request are left to finish.
+  ///
+  /// Unlike [#leaderLost], this uses [Call#failed] and not [Call#endForFailover], so a watch sends
+  /// no last progress notification.
   void drain() {
     draining = true;
     end(Kind::endless, stream -> stream.failed(CallErrors.stopped()));

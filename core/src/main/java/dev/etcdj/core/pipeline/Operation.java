@@ -3,7 +3,7 @@ package dev.etcdj.core.pipeline;
 import com.google.protobuf.MessageLite;
 import dev.etcdj.core.statemachine.auth.Permission;
 
-/// The implementation of one RPC, registered in [Operations]. It keeps no state of a call, so one
+/// The implementation of one RPC, registered in [Operations]. It keeps no per-call state, so one
 /// instance serves all calls.
 public abstract sealed class Operation<Q extends MessageLite>
     permits UnaryOperation, StreamOperation {
@@ -38,19 +38,20 @@ public abstract sealed class Operation<Q extends MessageLite>
   public abstract Permission permission(Q request);
 
   /// The part of [#permission] that is checked before the request is served or proposed. For a
-  /// change of keys or users, the apply loop checks the permission, because alarms take precedence
-  /// over permission errors (KV-23).
+  /// request that changes keys or users, the check is left to the apply loop. The apply loop checks
+  /// the alarms first, because an alarm's error takes precedence over a permission error (KV-23).
   public Permission upfrontPermission(Q request) {
     return permission(request);
   }
 
-  /// Whether this RPC only reports the member's state.
+  /// Whether this RPC belongs to the diagnostic service `etcdjpb.Inspect`. The slow log and the
+  /// rankings of the heaviest requests leave its calls out.
   protected boolean isInspection() {
     return false;
   }
 
-  /// Whether the caller is authenticated for this RPC. If not, even an invalid token is ignored
-  /// (AUTH-51).
+  /// Whether the caller must be authenticated for this RPC. If false, the caller's token is
+  /// ignored, even if the token is invalid (AUTH-51).
   public boolean identifiesCaller() {
     return true;
   }

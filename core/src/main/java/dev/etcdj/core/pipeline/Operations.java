@@ -23,7 +23,7 @@ public final class Operations {
     return byName.get(name);
   }
 
-  /// All operations, in the order in which they were given.
+  /// All operations, in the order in which they were passed to the constructor.
   public List<Operation<?>> all() {
     return List.copyOf(byName.values());
   }

@@ -2,11 +2,12 @@ package dev.etcdj.core.pipeline;
 
 import dev.etcdj.proto.status.EtcdException;
 
-/// Decides whether a call runs now, waits or is refused. This is all that `core` knows of overload
-/// control: each call gets a [Permit] when it opens, and asks that permit before it uses memory,
-/// proposes an entry or reads the store.
+/// Decides whether a call runs now, waits or is refused. Each call gets a [Permit] from the policy
+/// when it opens. The call asks its permit before it uses memory, proposes an entry or reads the
+/// store. `core` uses overload control only through the policy and its permits.
 ///
-/// [AdmitAll] is the simplest policy. All event loops call a policy concurrently.
+/// The server's `OverloadControl` implements this interface, and [AdmitAll] is the simplest
+/// implementation. It must be thread-safe, because all event loops call it.
 public interface OverloadPolicy {
   /// @throws EtcdException if the call is refused
   UnaryPermit acquire(UnaryLifecycle<?> call);
@@ -14,7 +15,7 @@ public interface OverloadPolicy {
   /// @throws EtcdException if the call is refused
   StreamPermit acquire(StreamLifecycle<?> call);
 
-  /// Called with each error before it is sent, so that the policy can count refusals.
+  /// Called before an error is sent to a client, so that the policy can count refusals.
   ///
   /// @return the error to send
   EtcdException onError(EtcdException error);

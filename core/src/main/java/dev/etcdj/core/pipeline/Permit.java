@@ -2,11 +2,14 @@ package dev.etcdj.core.pipeline;
 
 import dev.etcdj.proto.status.EtcdException;
 
-/// The capacity that one open call holds. All methods run on the call's event loop. A policy that
-/// needs the capacity back may end the call at any time.
+/// Represents the resources, such as memory, that the [OverloadPolicy] has granted to one open
+/// call. The policy may end the call at any time to get these resources back. All methods run on
+/// the call's event loop.
 public interface Permit {
-  /// @throws EtcdException if this member sheds calls of this kind, so that their clients try
-  ///     another member
+  /// Checks that this member currently serves calls of this kind.
+  ///
+  /// @throws EtcdException if the member is unhealthy and refuses the call, so that the client
+  ///     tries another member
   void checkServing();
 
   /// Releases the call's memory. Idempotent.

@@ -10,10 +10,12 @@ import dev.etcdj.core.statemachine.space.StoreSpace;
 import dev.etcdj.proto.status.RpcError;
 import java.util.function.BooleanSupplier;
 
-/// Takes a call through its [Stage]s, on every transport. The methods appear in the order in which
-/// they run, and each one calls the next, directly or when its wait has ended.
+/// Takes a call through its [Stage]s, on every transport. The methods for the stages appear in the
+/// order in which they run. Each calls the next stage that the call needs, either directly or,
+/// after a wait, through [#resume].
 ///
-/// The order decides which error a client sees if several apply, so it is etcd's (ADR 6):
+/// If several errors apply to a call, the order of the checks decides which error the client gets.
+/// So the order is the same as in etcd (ADR 6):
 ///
 /// ```
 /// all calls   preconditions (KV-20), storage quota, validation (KV-21)
@@ -21,8 +23,8 @@ import java.util.function.BooleanSupplier;
 /// a read      read index, authenticate, authorize, read (KV-50, AUTH-78)
 /// ```
 ///
-/// Everything runs on the call's event loop. A stage refuses a call by throwing an
-/// `EtcdException`, which [UnaryLifecycle] sends to the client.
+/// All stages run on the call's event loop. A stage refuses a call by throwing an `EtcdException`,
+/// which [UnaryLifecycle] sends to the client.
 public final class Pipeline {
   private final Preconditions preconditions;
   private final Access access;
@@ -60,6 +62,7 @@ public final class Pipeline {
     this.observer = observer;
   }
 
+  /// Throws if this member is shedding calls of this kind, or if one of the [Preconditions] fails.
   /// Runs before the request of a unary call is validated, and before a stream is opened.
   void checkPreconditions(CallLifecycle<?> call) {
     call.permit().checkServing();
@@ -80,16 +83,20 @@ public final class Pipeline {
     operation.validate(request);
 
     boolean serializable = call.route() == Route.READ_SERIALIZABLE;
-    // No key can be read while a snapshot replaces the store, so such a read waits too.
+    // No key can be read while a snapshot replaces the store, so even a serializable read of keys
+    // must wait. It reuses the wait for the read index: this member can apply that index only after
+    // the snapshot is installed.
     boolean awaitsStore =
         serializable
             && reads.installingSnapshot().getAsBoolean()
             && !operation.key(request).isEmpty();
-    if (!call.permit().admitRequest(call.requestSize(), awaitsStore || !serializable)) {
+    boolean dependsOnApply = awaitsStore || !serializable;
+    if (!call.permit().admitRequest(call.requestSize(), dependsOnApply)) {
       return;
     }
     if (call.route() == Route.COMPOSED) {
-      // The nested calls of this operation go through the other stages themselves.
+      // This operation makes nested calls, and each nested call is authenticated and authorized
+      // separately. So the outer call skips those stages.
       execute(call);
     } else if (call.route() == Route.READ_LINEARIZABLE || awaitsStore) {
       awaitReadIndex(call);
@@ -99,18 +106,20 @@ public final class Pipeline {
   }
 
   /// Starts the wait for the read index. When this member has applied that index,
-  /// [UnaryLifecycle#ready] returns to the event loop and [#resume] continues the call.
+  /// [UnaryLifecycle#ready] is called, and [#resume] continues the call on its event loop.
   private void awaitReadIndex(UnaryLifecycle<?> call) {
     call.enter(Stage.READ_INDEX);
     if (call.route() == Route.READ_LINEARIZABLE) {
       preconditions.checkLinearizable(call.operation());
+      // After the read, watches on the same connection may get a progress notification, so that a
+      // client that waits for its watch to reach the read's revision need not request one.
       reads.progress().notifyAfter(call);
     }
     reads.readIndex().await(call);
   }
 
-  /// Identifies the caller. If the entry that created its token is not applied yet, the call waits
-  /// and [#resume] continues it.
+  /// Identifies the caller. If this member has not yet applied the entry that created the caller's
+  /// token, the call waits for that entry, and [#resume] continues the call.
   private <Q extends MessageLite> void authenticate(UnaryLifecycle<Q> call) {
     call.enter(Stage.AUTHENTICATE);
     refuseWriteIfStopped(call);
@@ -121,7 +130,10 @@ public final class Pipeline {
     }
   }
 
-  /// @param auth the users and roles as they were before `principal` was authenticated
+  /// Checks the caller's permissions, and continues with the next stage.
+  ///
+  /// @param auth the users and roles, read before `principal` was authenticated. The call keeps
+  ///     them to detect a later change
   private <Q extends MessageLite> void authorize(
       UnaryLifecycle<Q> call, AuthInfo principal, AuthState auth) {
     call.enter(Stage.AUTHORIZE);
@@ -141,8 +153,8 @@ public final class Pipeline {
     }
   }
 
-  /// Proposes or reads. The operation responds now or later through [UnaryLifecycle#reply], which
-  /// is the last stage.
+  /// Lets the operation propose its entry or read this member's state. The operation responds
+  /// through [UnaryLifecycle#reply], now or later, which begins the last stage.
   private <Q extends MessageLite> void execute(UnaryLifecycle<Q> call) {
     call.enter(Stage.EXECUTE);
     if (call.route() == Route.PROPOSE) {
@@ -179,8 +191,8 @@ public final class Pipeline {
     }
   }
 
-  /// Opens a stream whose preconditions hold. Its handler authorizes it, because some streams check
-  /// each of their requests.
+  /// Opens a stream that has passed the preconditions. Authorization is left to the handler,
+  /// because some streams, such as `Watch`, authorize each request.
   <Q extends MessageLite> StreamHandler<Q> open(StreamOperation<Q> operation, StreamCall call) {
     StreamHandler<Q> handler = operation.open(call, access);
     call.onClose(() -> streams.remove(call));
@@ -188,8 +200,9 @@ public final class Pipeline {
     return handler;
   }
 
-  /// Ends all current and future streams that would never end by themselves, so that their clients
-  /// move to another member before this one stops. Thread-safe.
+  /// Ends all bidirectional streams, such as `Watch`, including those that open later. These
+  /// streams never end by themselves, and their clients should move to another member before this
+  /// member stops. A watch sends no last progress notification. Thread-safe.
   public void drain() {
     streams.drain();
   }

@@ -43,9 +43,12 @@ public final class Preconditions {
     }
   }
 
-  /// A follower forgets its leader as soon as the leader's process exits, which is also when the
-  /// leader's clients reconnect. etcd's Go client gives up a watch that is refused with NoLeader,
-  /// so streams are accepted for the election timeout in which etcd would still know the leader.
+  /// Whether this member counts as having a leader, for a call that requires one. A stream is also
+  /// accepted if this member knew a leader within the last election timeout.
+  ///
+  /// When the leader's process exits, a follower forgets the leader at once, whereas an etcd
+  /// follower remembers it for an election timeout. The leader's clients reconnect at that same
+  /// moment, and etcd's Go client does not retry a watch that is refused with `ErrNoLeader`.
   private boolean hasLeaderFor(Operation<?> operation) {
     return raft.view().hasLeader()
         || (operation instanceof StreamOperation<?> && proposer.knewLeaderRecently());

@@ -10,27 +10,34 @@ import java.util.function.LongSupplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/// Sends progress notifications that a client is about to request. A Kubernetes API server reads
-/// the current revision for each GET and waits until its watch has reached it, but it requests
-/// progress only every 100 ms.
+/// Sends watch progress notifications after linearizable reads, without waiting for the client to
+/// request them. This speeds up a Kubernetes API server. For each GET, the API server reads the
+/// current revision and waits until its watch has reached that revision, but it requests progress
+/// at most every 100 ms.
 ///
-/// A stream that requests progress is subscribed for a while. After each linearizable read on its
-/// connection, its watchers with `progress_notify` are [notified][WatchStream#notifyProgress].
-/// Reads that end together share one notification. Other watchers get none: their clients treat
-/// every notification as the response to a progress request.
+/// A progress request subscribes its watch stream for [#SUBSCRIPTION_NANOS]. After each
+/// linearizable read on the same connection, the stream's watchers with `progress_notify` are
+/// [notified][WatchStream#notifyProgress]. Reads that end together cause only one notification.
+/// Watchers without `progress_notify` are not notified, because their clients treat every
+/// notification as the response to a progress request.
 ///
 /// Thread-safe.
 public final class ProgressAfterReads {
-  /// A subscription ends this long after the last request. That delays the next GET by only one
-  /// round trip, because an API server sends its first request at once.
+  /// How long a stream keeps getting notifications after reads, counted from its last progress
+  /// request. If this time has run out, the next Kubernetes GET is delayed by only one round trip:
+  /// an API server that was idle requests progress at once, without waiting 100 ms.
   static final long SUBSCRIPTION_NANOS = 10_000_000_000L;
 
-  /// Bounds the notifications that one read causes. The newest subscriptions are kept.
+  /// The maximum number of subscribed streams on one connection, which limits the notifications
+  /// that one read causes. The streams with the most recent progress requests are kept.
   static final int MAX_STREAMS_PER_CONNECTION = 8;
 
-  /// A client with several endpoints also reads on other members, which may be ahead of this one.
-  /// So in a cluster, the stream checks for a newer revision at this interval after each progress
-  /// request, until the client's next request is due.
+  /// The interval between the follow-ups to a progress request. A follow-up sends a notification if
+  /// the store's revision has advanced. The follow-ups cover the 100 ms until the client's next
+  /// request.
+  ///
+  /// They are needed only in a cluster. A client with several endpoints may read from another
+  /// member. This member does not see that read, and may reach the read's revision only later.
   static final long FOLLOW_UP_NANOS = 20_000_000;
 
   private static final int FOLLOW_UPS = 4;
@@ -40,10 +47,10 @@ public final class ProgressAfterReads {
   private final BooleanSupplier hasPeers;
   private final LongSupplier nanoClock;
 
-  /// The subscribed streams by connection. The lists are immutable.
+  /// For each connection, the streams that are notified after a read. The lists are immutable.
   private final Map<Object, List<StreamProgress>> subscribed = new ConcurrentHashMap<>();
 
-  /// @param enabled whether the feature gate is on
+  /// @param enabled whether the feature gate `WatchProgressAfterReads` is on
   /// @param hasPeers whether the cluster has other members
   public ProgressAfterReads(boolean enabled, BooleanSupplier hasPeers, LongSupplier nanoClock) {
     this.nanoClock = nanoClock;
@@ -51,8 +58,9 @@ public final class ProgressAfterReads {
     this.hasPeers = hasPeers;
   }
 
-  /// Notifies the streams on the connection of a linearizable read when that call has ended. The
-  /// store's revision is then at least the one that the read returned, on whichever thread it ran.
+  /// Arranges that the subscribed streams on the connection of `read` send a progress notification
+  /// when `read` is closed. By then the store has reached the revision that the read returned, even
+  /// if the read ran on another thread.
   void notifyAfter(Call read) {
     if (enabled) {
       read.onClose(() -> afterRead(read.connection()));
@@ -90,8 +98,9 @@ public final class ProgressAfterReads {
       this.stream = stream;
     }
 
-    /// Serves the client's progress request. If a watcher is unsynced, the response is sent after
-    /// it has caught up.
+    /// Serves the client's progress request. If the feature gate is on, this also subscribes the
+    /// stream to notifications after reads, and the response waits until all unsynced watchers have
+    /// caught up.
     public void request() {
       stream.requestProgress();
       if (!enabled || closed) {

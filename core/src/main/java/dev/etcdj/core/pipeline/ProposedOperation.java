@@ -7,7 +7,7 @@ import dev.etcdj.core.statemachine.state.ApplyResult;
 import dev.etcdj.core.statemachine.state.Command;
 import org.jspecify.annotations.Nullable;
 
-/// An RPC whose request is proposed to Raft. `R` is the result of applying its entry.
+/// An RPC whose request is proposed to Raft. `R` is the type of the result of applying the entry.
 public abstract class ProposedOperation<Q extends MessageLite, R extends ApplyResult>
     extends UnaryOperation<Q> {
   private final int field;
@@ -31,8 +31,8 @@ public abstract class ProposedOperation<Q extends MessageLite, R extends ApplyRe
     return Route.PROPOSE;
   }
 
-  /// Returns the request as a command for the state machine, which saves this member from decoding
-  /// the entry. If it returns null, the apply loop decodes the entry.
+  /// Returns the request as a command for the state machine, so that this member need not decode
+  /// its own entry. If this method returns null, the apply loop decodes the entry.
   protected @Nullable Command command(Q request) {
     return null;
   }
@@ -50,8 +50,8 @@ public abstract class ProposedOperation<Q extends MessageLite, R extends ApplyRe
     propose(proposer, call, principal, body(call));
   }
 
-  /// Proposes `body` with the call as the callback, so the result arrives in [UnaryLifecycle#done].
-  /// Must be called on the call's event loop.
+  /// Proposes `body`. The call is the proposal's callback, so the result arrives in
+  /// [UnaryLifecycle#done]. Must be called on the call's event loop.
   protected final void propose(
       Proposer proposer, UnaryCall<Q> call, AuthInfo principal, byte[] body) {
     call.trackProposal(proposer.propose(command(call.request()), field, body, principal, call));

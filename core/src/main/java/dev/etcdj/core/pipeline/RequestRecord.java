@@ -14,11 +14,11 @@ import org.jspecify.annotations.Nullable;
 /// The data that a [RequestObserver] gets about one request: a unary call, a `RangeStream`, a
 /// keepalive or the creation of a watcher.
 ///
-/// The call's event loop owns it. The thread that ends a wait of the call may record the time
-/// before it returns the call to the event loop. If the client leaves meanwhile, the observer may
-/// miss that time.
+/// The call's event loop owns the record, with one exception. A thread that ends a wait of the
+/// call, such as the apply loop, may write a timestamp before it passes the call back to the event
+/// loop. If the client leaves at that moment, the observer may not see the timestamp.
 public final class RequestRecord {
-  /// The error of a request whose client left before the response.
+  /// The error that is recorded if the client left before the response was sent.
   public static final EtcdException CLIENT_GONE =
       new EtcdException(RpcError.Code.CANCELED, "context canceled");
 
@@ -56,14 +56,16 @@ public final class RequestRecord {
     receivedNanos = observer.nanos();
   }
 
-  /// Records that the member has applied everything that the read must see.
+  /// Records the time at which this member had applied the read index of a linearizable read. Does
+  /// nothing for other requests.
   void readIndexReached() {
     if (route == Route.READ_LINEARIZABLE && readIndexNanos == 0) {
       readIndexNanos = observer.nanos();
     }
   }
 
-  /// Records that a read has finished waiting for a worker thread or for memory.
+  /// Records the time at which a read got the worker thread or the memory that it waited for. Does
+  /// nothing for a write.
   public void capacityGranted() {
     if (route != Route.PROPOSE) {
       admittedNanos = observer.nanos();
@@ -77,16 +79,17 @@ public final class RequestRecord {
     }
   }
 
-  /// Records that the request's entry was applied. The apply loop calls this before it passes the
-  /// result to the call.
+  /// Records the result and the timestamps of the request's entry. The server's `StageClock` calls
+  /// this on the apply loop, after the entry was applied and before the call gets the result.
   public void entryApplied(ApplyResult outcome, EntryTimes times, long nanos) {
     result = outcome;
     entry = times;
     executedNanos = nanos;
   }
 
-  /// Records the proposal's result, unless [#entryApplied] has recorded one. A write over the quota
-  /// gets an error although it was executed (KV-122), and the record must show the execution.
+  /// Records the result that the call received, unless [#entryApplied] has already recorded a
+  /// result. The two can differ: a write that exceeds the storage quota during apply is executed,
+  /// but the call receives an error (KV-122). The record must show that the write was executed.
   void resultReceived(ApplyResult outcome) {
     if (result == null) {
       result = outcome;
@@ -98,16 +101,16 @@ public final class RequestRecord {
     executedNanos = observer.nanos();
   }
 
-  /// Counts the response, or one part of it.
+  /// Adds the size and the key count of one response message to the request's totals.
   void responded(WireMessage response) {
     responseBytes += response.serializedSize();
     responseCount += response.keyCount();
   }
 
-  /// Notifies the observer, at most once. A lock or election request is not reported, because its
-  /// nested calls are.
+  /// Passes this record to the observer, at most once. A lock or election request is not reported.
+  /// The nested calls that it makes, such as its transactions, are reported instead.
   ///
-  /// @param cause null if the request succeeded
+  /// @param cause the request's error; null if the request succeeded
   void end(@Nullable EtcdException cause) {
     if (!reported && route != Route.COMPOSED) {
       error = cause;
@@ -119,7 +122,8 @@ public final class RequestRecord {
     result = null;
   }
 
-  /// Ends the record when the transport is done with the call and no result is pending.
+  /// Calls [#end] for a call that was closed and no longer waits for the result of a proposal. The
+  /// recorded error is that of a refused proposal, or else [#CLIENT_GONE] if no response was sent.
   void closed() {
     if (result instanceof ApplyResult.Refused refused) {
       end(refused.error());
@@ -135,17 +139,18 @@ public final class RequestRecord {
     return call;
   }
 
-  /// The request; null if the call ended before its request was served.
+  /// The request message; null if the call ended before the pipeline began to serve the request.
   public @Nullable MessageLite request() {
     return request;
   }
 
-  /// Whether the request is of a kind that is proposed to Raft.
+  /// Whether the request is a write, which must go through Raft. It is also true for a write that
+  /// was refused before it was proposed.
   public boolean isWrite() {
     return route == Route.PROPOSE;
   }
 
-  /// Whether the request was actually proposed.
+  /// Whether the request was passed to the `Proposer`.
   public boolean wasProposed() {
     return proposed;
   }
@@ -173,7 +178,8 @@ public final class RequestRecord {
     return responseBytes;
   }
 
-  /// See [WireMessage#keyCount].
+  /// The sum of [WireMessage#keyCount] over the responses: the number of keys that the request
+  /// found or deleted.
   public long responseCount() {
     return responseCount;
   }
@@ -182,13 +188,14 @@ public final class RequestRecord {
     return endedNanos;
   }
 
-  /// The time from the arrival of the whole request until its end.
+  /// The time from the arrival of the request's last byte until the request ended; 0 if the request
+  /// never arrived.
   public long durationNanos() {
     return receivedNanos == 0 ? 0 : endedNanos - receivedNanos;
   }
 
-  /// Returns the nanoseconds spent in each stage that the request reached, in order. They add up to
-  /// [#durationNanos]. docs/operating/load.md explains the names.
+  /// Returns the nanoseconds spent in each stage that the request reached, in order. The durations
+  /// add up to [#durationNanos]. docs/operating/load.md explains the names of the stages.
   public Map<String, Long> stageDurations() {
     Map<String, Long> ends = new LinkedHashMap<>();
     if (route != Route.PROPOSE) {
@@ -213,14 +220,15 @@ public final class RequestRecord {
     return durations(ends);
   }
 
-  /// Converts end times to durations. The first stage without an end time lasted until the request
-  /// ended.
+  /// Converts the end time of each stage to the stage's duration. An end time of 0 means that the
+  /// request ended in that stage, so the later stages are left out.
   private Map<String, Long> durations(Map<String, Long> ends) {
     Map<String, Long> stages = new LinkedHashMap<>();
     long counted = 0;
     for (Map.Entry<String, Long> end : ends.entrySet()) {
       long at = end.getValue() == 0 ? endedNanos : end.getValue();
-      // An iteration of the Raft loop may have begun before a request that it handled arrived.
+      // A stage's end time can be earlier than the request's arrival, because the Raft loop may
+      // have read the clock at the start of its iteration. So the elapsed time is clamped.
       long elapsed = Math.max(counted, Math.min(at - receivedNanos, durationNanos()));
       stages.put(end.getKey(), elapsed - counted);
       counted = elapsed;

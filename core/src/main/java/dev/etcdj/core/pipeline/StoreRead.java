@@ -15,20 +15,30 @@ import dev.etcdj.mvcc.txn.Txn;
 import dev.etcdj.proto.wire.WireMessage;
 import java.util.function.Consumer;
 
-/// A request that only reads keys. It can build its response in three ways, and the call's
-/// [UnaryPermit] chooses one by the size of the read. The methods may be called on any thread, and
-/// more than once. They block if the store's pages are not in memory.
+/// A request that only reads keys. Its response can be built in three ways, and
+/// [UnaryPermit#execute] chooses the way. In the server, `ReadScheduler` makes the choice, roughly
+/// as follows:
 ///
-/// Each method throws `ReadTooLargeException` if it needs more than `maxBytes` of heap. It throws
-/// `AUTH_OLD_REVISION` if users or roles have changed since `principal` was authorized (KV-50).
+/// - [#copy] for a few keys. It runs on the event loop, or on a worker thread if the store is too
+///   large for the page cache.
+/// - [#inPlace] for many keys. It runs on a worker thread.
+/// - [#inPages] for many keys if memory is short. It also runs on a worker thread.
+///
+/// The methods may be called on any thread, and more than once. They block if the data has to be
+/// read from the disk. Each method throws `ReadTooLargeException` if it needs more than `maxBytes`
+/// of heap, and `AUTH_OLD_REVISION` if users or roles have changed since `principal` was authorized
+/// (KV-50).
 public sealed interface StoreRead {
-  /// Copies the key-values to the heap.
+  /// Returns a response that holds a copy of the key-values on the heap.
   WireMessage copy(AuthInfo principal, long maxBytes);
 
-  /// Leaves the key-values in the store's read transaction, which is open while `send` runs.
+  /// Passes to `send` a response that refers to the key-values in the store, without copying them.
+  /// The response is valid only while `send` runs, because the read transaction is closed
+  /// afterwards.
   void inPlace(AuthInfo principal, long maxBytes, Consumer<WireMessage> send);
 
-  /// Only measures the response. Its key-values are read page by page when it is written.
+  /// Returns a response whose size is known, but which holds no key-values yet. The key-values are
+  /// read from the store in small batches (pages) while the response is written to the client.
   PagedReplies.Reply inPages(AuthInfo principal, long maxBytes);
 
   /// A `Range` request.

@@ -11,11 +11,14 @@ public interface StreamHandler<Q extends MessageLite> {
   /// Called when the client has sent its last request.
   void onHalfClose();
 
-  /// Called when the stream can take a message again. The transport calls this in the middle of a
-  /// flush, so a handler must queue a task to send more.
+  /// Called when the stream can send again, because the send queue has drained or memory has become
+  /// available. The transport may call this in the middle of a flush, so the handler must not send
+  /// here. It must queue a task that sends.
   default void onReady() {}
 
-  /// Called before the member ends a stream that its client will resume on another member.
+  /// Lets the handler send its last messages before [Call#endForFailover] ends the stream. That
+  /// happens when this member has lost the leader or is shedding its clients. This method is not
+  /// called at shutdown.
   default void beforeFailover() {}
 
   /// Called once when the call has completed or failed, or its client has left. No other method is

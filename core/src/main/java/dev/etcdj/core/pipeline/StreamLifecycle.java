@@ -6,9 +6,9 @@ import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.proto.wire.WireMessage;
 import org.jspecify.annotations.Nullable;
 
-/// The state of a streaming call from its admission to its last byte, on every transport. It
-/// connects the adapter to the [StreamHandler]. The handler gets no callback after the call has
-/// ended, and an exception from the handler ends only this call.
+/// The state of a streaming call, from its admission until its last byte is sent, on every
+/// transport. This class connects the transport's adapter to the [StreamHandler]. The handler gets
+/// no callback after the call has ended, and an exception from the handler ends only this call.
 @OwnedBy("event-loop")
 public final class StreamLifecycle<Q extends MessageLite> extends CallLifecycle<StreamPermit>
     implements StreamCall {
@@ -17,7 +17,8 @@ public final class StreamLifecycle<Q extends MessageLite> extends CallLifecycle<
     NEW,
     OPEN,
     ENDED,
-    /// The stream has ended, but its status is queued behind messages that the client has not read.
+    /// The stream has ended, but its final gRPC status is queued behind messages that the client
+    /// has not read.
     ENDED_UNREAD
   }
 
@@ -62,14 +63,15 @@ public final class StreamLifecycle<Q extends MessageLite> extends CallLifecycle<
 
   // ---- from the adapter -------------------------------------------------------------------------
 
-  /// Begins to serve an admitted call. No request may be delivered before this returns.
+  /// Checks the preconditions of an admitted call, and opens the stream if they pass. The adapter
+  /// must not deliver a request before this method returns.
   public void onOpen() {
     if (passesPreconditions()) {
       start();
     }
   }
 
-  /// Serves a stream whose preconditions hold.
+  /// Opens the stream by creating its handler, without checking the preconditions.
   public void start() {
     try {
       handler = pipeline.open(operation, this);
@@ -81,7 +83,7 @@ public final class StreamLifecycle<Q extends MessageLite> extends CallLifecycle<
     }
   }
 
-  /// Passes a request to the handler, which has asked for it with [#request].
+  /// Passes a request to the handler. The handler must have asked for the request with [#request].
   public void onRequest(Q request) {
     try {
       if (!hasEnded()) {
@@ -110,7 +112,8 @@ public final class StreamLifecycle<Q extends MessageLite> extends CallLifecycle<
     }
   }
 
-  /// Called when a reservation that [FlowControl#reserve] has refused may be tried again.
+  /// Called when memory has become available after [FlowControl#reserve] returned false. It
+  /// notifies the handler, which may then try again.
   public void onCapacity() {
     try {
       handler.onReady();
@@ -139,8 +142,8 @@ public final class StreamLifecycle<Q extends MessageLite> extends CallLifecycle<
             });
   }
 
-  /// Whether the stream has ended, and its status waits behind messages that the client has not
-  /// read.
+  /// Whether the stream has ended, and its final gRPC status was queued behind messages that the
+  /// client had not read.
   public boolean hasEndedUnread() {
     return state == State.ENDED_UNREAD;
   }
@@ -206,8 +209,9 @@ public final class StreamLifecycle<Q extends MessageLite> extends CallLifecycle<
     return more;
   }
 
-  /// Notifies flow control, unless the write has closed the call. Memory that is counted after the
-  /// close would never be released.
+  /// Calls [FlowControl#afterWrite], unless the call was closed during the write. `afterWrite`
+  /// charges memory to the call, and memory that is charged after the close would never be
+  /// released.
   private void afterWrite() {
     if (!hasEnded()) {
       permit().flowControl().afterWrite();
@@ -233,7 +237,8 @@ public final class StreamLifecycle<Q extends MessageLite> extends CallLifecycle<
     }
   }
 
-  /// The messages of a handler, for a transport that sends several in one write.
+  /// Supplies the handler's messages to [StreamTransport#sendBatch], and reports each message to
+  /// flow control and to the request records.
   public static final class Messages implements MessageSource {
     private @Nullable MessageSource source;
     private @Nullable WireMessage putBack;
@@ -267,7 +272,8 @@ public final class StreamLifecycle<Q extends MessageLite> extends CallLifecycle<
       return mayBatch && source != null && source.allowsBatching();
     }
 
-    /// Keeps a message that did not fit; the next write begins with it.
+    /// Takes back a polled message that was too large to add to the current write. The next [#poll]
+    /// returns this message again.
     public void putBack(WireMessage message) {
       putBack = message;
     }

@@ -18,7 +18,8 @@ public abstract non-sealed class StreamOperation<Q extends MessageLite> extends 
     return takesOneRequest;
   }
 
-  /// Whether the stream can make progress only while this member applies entries.
+  /// Whether the stream can make progress only while this member applies entries. It is false for
+  /// lease keepalives, so a member that is shedding its clients still serves keepalives.
   public boolean dependsOnApply() {
     return true;
   }

@@ -17,12 +17,14 @@ import java.util.ArrayDeque;
 import java.util.Queue;
 import org.jspecify.annotations.Nullable;
 
-/// Matches the requests of one stream with its responses, and reports each request when it ends. A
-/// stream responds in request order. Its handler limits the requests that wait for a response,
-/// which bounds the queue here.
+/// Keeps a [RequestRecord] for each request of one stream, and passes the record to the
+/// [RequestObserver] when the request ends. A stream responds in the order of its requests, so each
+/// response belongs to the oldest pending record. The queue of records is bounded, because the
+/// stream's handler limits the number of requests that wait for a response.
 @OwnedBy("event-loop")
 final class StreamRecords {
-  /// A watch stream reports its events in steps of this size, so that most messages cost nothing.
+  /// The observer is notified only after a watch stream has sent this many bytes of events, so that
+  /// most messages need no call to the observer.
   private static final int EVENT_STEP_BYTES = 16 << 10;
 
   private static final int MAX_KEY_BYTES = 256;
@@ -32,7 +34,8 @@ final class StreamRecords {
   private final Queue<RequestRecord> pending = new ArrayDeque<>(1);
   private long unreportedBytes;
 
-  /// Written by the event loop, and read by the thread that builds a report.
+  /// The total size of the messages sent. The event loop writes it, and the thread that lists the
+  /// open watch streams for an operator reads it.
   private volatile long sentBytes;
 
   StreamRecords(CallLifecycle<?> call, boolean takesOneRequest) {
@@ -53,8 +56,8 @@ final class StreamRecords {
     }
   }
 
-  /// Copies a create request with truncated keys. The copy stays here while the client does not
-  /// read, and it is not counted against any memory limit.
+  /// Copies a watch create request, and truncates the keys in the copy. The copy must be small: it
+  /// is kept for as long as the client does not read its responses, and no memory limit counts it.
   private static WatchCreateRequest shortCopy(WatchRequest request) {
     WatchCreateRequest create = request.getCreateRequest();
     return WatchCreateRequest.newBuilder()
@@ -78,7 +81,8 @@ final class StreamRecords {
         : Route.READ_SERIALIZABLE;
   }
 
-  /// Records the end of the wait for the read index, which is over once the headers are sent.
+  /// Records that the oldest pending request has finished waiting for the read index. A
+  /// linearizable `RangeStream` sends its response headers only after that wait.
   void headersSent() {
     RequestRecord first = pending.peek();
     if (first != null) {
@@ -117,7 +121,8 @@ final class StreamRecords {
     unreportedBytes = 0;
   }
 
-  /// Reports the pending requests and events when the stream has ended. Idempotent.
+  /// Reports the pending requests and the unreported event bytes to the observer. Called when the
+  /// stream has ended. Idempotent.
   void end(@Nullable EtcdException error) {
     for (RequestRecord record = pending.poll(); record != null; record = pending.poll()) {
       record.end(error);
@@ -127,7 +132,7 @@ final class StreamRecords {
     }
   }
 
-  /// Thread-safe.
+  /// The total size of the messages sent so far. Thread-safe.
   long sentBytes() {
     return sentBytes;
   }

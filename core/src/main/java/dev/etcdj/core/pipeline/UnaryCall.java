@@ -8,44 +8,48 @@ import dev.etcdj.core.statemachine.auth.AuthInfo;
 import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.proto.wire.WireMessage;
 
-/// A call with one request and one response, as its operation sees it. It is also the callback of
-/// its own proposal or read, so a wait allocates no object. [UnaryLifecycle] implements it.
+/// The interface through which a [UnaryOperation] handles a call with one request and one response.
+/// The call is also the callback for its own proposal or read index, so that waiting allocates no
+/// callback object. [UnaryLifecycle] implements this interface.
 public interface UnaryCall<Q extends MessageLite> extends Call, ProposalCallback, ReadCallback {
   Q request();
 
   /// The serialized request, as the client sent it.
   byte[] requestBytes();
 
-  /// The authorized caller. If users or roles have changed while the call waited, it is checked
-  /// again, so that a wait for capacity does not make its auth revision stale.
+  /// Returns the identity of the authorized caller. If users or roles have changed since the caller
+  /// was authorized, this method first authenticates and authorizes the caller again. Otherwise, a
+  /// call that has waited for admission could fail only because its auth revision is outdated.
   ///
-  /// @throws EtcdException if the caller has lost its token or its permission
+  /// @throws EtcdException if the caller's token is no longer valid, or the caller has lost the
+  ///     permission
   AuthInfo principal();
 
   /// Runs `read` through [UnaryPermit#execute] and responds with its result, now or later.
   void read(StoreRead read);
 
-  /// Records the proposal whose result the call waits for, so that it can be canceled if the client
-  /// leaves. Does not block.
+  /// Stores the proposal whose result the call waits for, so that the proposal can be canceled if
+  /// the client leaves. Does not block.
   void trackProposal(Proposal proposal);
 
-  /// Records that a write of this call was applied. An operation calls this if it receives the
-  /// result of its proposal through its own callback. After this, the call never ends with an error
-  /// that tells the client to retry.
+  /// Records that a proposal of this call was applied. From then on, the call never ends with an
+  /// error that tells the client to retry. An operation needs to call this only if it proposes with
+  /// a callback other than this call.
   void markApplied();
 
   /// Ends the call with a response, unless it has ended already.
   void reply(WireMessage message);
 
-  /// Ends the call with a large response, unless it has ended already. It is called on a worker
+  /// Ends the call with a large response, unless the call has ended already. Called on a worker
   /// thread, which writes the response itself so that the event loop is not delayed. An exception
   /// from the write becomes the call's error.
   ///
-  /// @param paced whether this thread waits for the client after each chunk; see [#canPace]
+  /// @param paced whether to send the response in chunks, and block the worker thread until the
+  ///     client has read the earlier chunks; see [#canPace]
   void replyFromWorker(WireMessage message, boolean paced);
 
-  /// Whether the transport can send a response at the client's pace, a few chunks at a time.
-  /// Thread-safe.
+  /// Whether the transport can send a response in chunks, only as fast as the client reads, so that
+  /// only a few chunks are in memory at a time. Thread-safe.
   default boolean canPace() {
     return false;
   }

@@ -12,12 +12,13 @@ import dev.etcdj.proto.wire.WireMessage;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/// The state of a unary call, on every transport. The [Pipeline] moves it through its [Stage]s, and
-/// it ends in [#end]. It is also the callback of whatever it waits for, so a wait allocates
-/// nothing.
+/// The state of a unary call, on every transport. The [Pipeline] moves the call through its
+/// [Stage]s, and [#end] sends the response or the error. This object is also the callback for the
+/// call's proposal or read index, so that waiting allocates no callback object.
 ///
-/// Invariant: once a proposal of the call was applied, the call ends with its response or with an
-/// error that leaves the outcome unknown, never with one that tells the client to retry.
+/// Invariant: once a proposal of the call was applied, the client never gets an error that tells it
+/// to retry, because a retry would repeat the write. Such an error is replaced by
+/// [CallErrors#outcomeUnknown].
 @OwnedBy("event-loop")
 public final class UnaryLifecycle<Q extends MessageLite> extends CallLifecycle<UnaryPermit>
     implements UnaryCall<Q> {
@@ -25,7 +26,7 @@ public final class UnaryLifecycle<Q extends MessageLite> extends CallLifecycle<U
 
   private record Response(WireMessage message) implements Outcome {}
 
-  /// A response that a thread other than the event loop writes.
+  /// The response of a large read. A worker thread writes it, not the event loop.
   private record LargeResponse(WireMessage message, boolean paced) implements Outcome {}
 
   private record Failure(EtcdException error) implements Outcome {}
@@ -68,7 +69,8 @@ public final class UnaryLifecycle<Q extends MessageLite> extends CallLifecycle<U
     }
   }
 
-  /// Serves a request without checking the preconditions, as a nested call does.
+  /// Serves a request without checking the preconditions. Nested calls, which the server makes on
+  /// behalf of another call, start here.
   public void start(Q received, byte @Nullable [] bytes) {
     request = received;
     requestBytes = bytes;
@@ -80,7 +82,8 @@ public final class UnaryLifecycle<Q extends MessageLite> extends CallLifecycle<U
       onException(e);
     }
     if (hasEnded()) {
-      // Under overload, refused requests would fill the heap while their errors wait to be sent.
+      // Drop the request now. Under overload, refused requests would otherwise fill the heap while
+      // their errors wait to be sent.
       request = null;
       requestBytes = null;
     }
@@ -131,8 +134,8 @@ public final class UnaryLifecycle<Q extends MessageLite> extends CallLifecycle<U
     loop().execute(this::resume);
   }
 
-  /// Continues a call that has waited for its permit, its token or the read index. Must be called
-  /// on the event loop.
+  /// Continues a call after a wait: for the read index, for the entry that created the caller's
+  /// token, or for the permit to admit the write or the response. Must be called on the event loop.
   public void resume() {
     try {
       if (!hasEnded()) {
@@ -143,8 +146,9 @@ public final class UnaryLifecycle<Q extends MessageLite> extends CallLifecycle<U
     }
   }
 
-  /// Receives the result of the call's proposal: on the apply loop if the entry was applied, and
-  /// otherwise on the thread that detected the failure. The call continues on its event loop.
+  /// Receives the result of the call's proposal, and continues the call on its event loop. The
+  /// apply loop calls this if the entry was applied. If the proposal failed, the thread that
+  /// detected the failure calls this.
   @Override
   public void done(ApplyResult result) {
     record.resultReceived(result);
@@ -210,7 +214,7 @@ public final class UnaryLifecycle<Q extends MessageLite> extends CallLifecycle<U
     end(new Failure(error));
   }
 
-  /// Sends the first outcome that the call gets, and ignores later ones.
+  /// Ends the call by sending `outcome` to the client. Does nothing if the call has already ended.
   private void end(Outcome outcome) {
     if (!finish()) {
       return;
@@ -222,13 +226,15 @@ public final class UnaryLifecycle<Q extends MessageLite> extends CallLifecycle<U
         write(message, false);
       }
       case LargeResponse(WireMessage message, boolean paced) -> {
-        // Only the event loop may notify the observer, and it does so when the call is closed.
+        // This is a worker thread, and only the event loop may notify the observer. So record.end()
+        // is not called here; the event loop ends the record when it closes the call.
         record.executed();
         record.responded(message);
         write(message, paced);
       }
       case Failure(EtcdException error) -> {
-        // Under overload, errors that wait for a flush would otherwise hold all permits.
+        // Release the permit before the error is sent. Under overload, refused calls would
+        // otherwise hold all permits while their errors wait for a flush.
         releasePermit();
         boolean misleading = applied && CallErrors.isSafeToRetry(error);
         EtcdException sent =
@@ -262,7 +268,7 @@ public final class UnaryLifecycle<Q extends MessageLite> extends CallLifecycle<U
       proposal.cancel();
       proposal = null;
     }
-    // If Raft still has the write, onResult ends the record later.
+    // If the result of the proposal is still pending, onResult ends the record later.
     if (!awaitsResult) {
       record.closed();
     }
@@ -281,7 +287,8 @@ public final class UnaryLifecycle<Q extends MessageLite> extends CallLifecycle<U
     return stage;
   }
 
-  /// The request's route. It is valid after the stage `RECEIVE`.
+  /// The path that the request takes through the pipeline. It is known only after the request has
+  /// arrived, that is, after the stage `RECEIVE`.
   public Route route() {
     return route;
   }

@@ -7,22 +7,23 @@ import dev.etcdj.core.statemachine.auth.AuthInfo;
 import dev.etcdj.core.statemachine.state.ApplyResult;
 
 /// The implementation of an RPC with one request and one response. The [Pipeline] calls [#route],
-/// [#quotaCost] and [#validate], and then either [#propose] and [#onApplied], or [#read].
+/// [#quotaCost] and [#validate]. Then a write goes through [#propose] and [#onApplied], and any
+/// other request goes through [#read].
 ///
-/// All methods run on the call's event loop and must not block. If one throws an
+/// All methods run on the call's event loop and must not block. If a method throws an
 /// [dev.etcdj.proto.status.EtcdException], the client gets that error.
 public abstract non-sealed class UnaryOperation<Q extends MessageLite> extends Operation<Q> {
   /// The path that a request takes through the pipeline.
   public enum Route {
     /// The request is proposed to Raft, and the response is built from the result of its entry.
     PROPOSE,
-    /// The request reads this member's state, once that includes all writes that were acknowledged
-    /// before the request arrived.
+    /// The request reads this member's state, after the member has applied all writes that were
+    /// acknowledged before the request arrived.
     READ_LINEARIZABLE,
     /// The request reads this member's current state, which may be stale.
     READ_SERIALIZABLE,
-    /// The operation makes nested calls to other operations, as a lock does. Each nested call has
-    /// its own route, and is authenticated and authorized separately.
+    /// The operation makes nested calls to other operations, as `Lock` calls `Txn` and `Watch`.
+    /// Each nested call has its own route, and is authenticated and authorized separately.
     COMPOSED
   }
 
@@ -30,18 +31,19 @@ public abstract non-sealed class UnaryOperation<Q extends MessageLite> extends O
     super(name, requestPrototype, learnerPolicy);
   }
 
-  /// Returns the bytes that the request adds to the store (KV-121). A request with a cost of 0 is
-  /// exempt from the storage quota.
+  /// Returns an estimate of the number of bytes that the request adds to the store (KV-121). A
+  /// request with a cost of 0 is exempt from the storage quota.
   public long quotaCost(Q request) {
     return 0;
   }
 
-  /// Returns the request's main key; empty if it has none.
+  /// Returns the key that represents the request, such as the key of a put or the start of a range;
+  /// empty if the request has no key. Overload control uses it to group requests by key prefix.
   public ByteString key(Q request) {
     return ByteString.EMPTY;
   }
 
-  /// Throws the error for the client if the request is invalid.
+  /// Checks the request. If the request is invalid, throws the error that the client gets.
   public void validate(Q request) {}
 
   public abstract Route route(Q request);
@@ -51,12 +53,14 @@ public abstract non-sealed class UnaryOperation<Q extends MessageLite> extends O
     throw new IllegalStateException(name() + " proposes nothing");
   }
 
-  /// Responds with the result of the proposal. It is not called if the proposal was refused.
+  /// Responds to the call with the result of applying its entry. This method is not called if the
+  /// proposal failed or the entry was refused.
   protected void onApplied(UnaryCall<Q> call, ApplyResult result) {
     throw new IllegalStateException(name() + " proposes nothing");
   }
 
-  /// Responds from this member's state, now or later. It also runs the route `COMPOSED`.
+  /// Reads this member's state and responds to the call, now or later. An operation with the route
+  /// `COMPOSED` also implements this method, and makes its nested calls here.
   protected void read(UnaryCall<Q> call) {
     throw new IllegalStateException(name() + " does not read");
   }

@@ -6,35 +6,46 @@ import dev.etcdj.core.statemachine.state.ApplyResult;
 import dev.etcdj.proto.status.EtcdException;
 import org.jspecify.annotations.Nullable;
 
-/// The permit of a unary call. The [Pipeline] calls the methods in the order of their declaration.
+/// The permit of a unary call. After [#checkServing] and [#admitRequest], a write typically goes
+/// through [#admitWrite], [#chargeQuotas], [#onResult] and [#admitResponse]. A small read of keys
+/// goes through [#execute] and [#admitResponse], and a large read only through [#execute].
 ///
-/// Every permit ends with [#release]. A permit that has admitted a write also gets one of
-/// [#onResult] and [#onWithdrawn], because an entry can outlive its call.
+/// [#release] is called for every permit. If [#awaitsResult] is true, the permit also gets either
+/// [#onResult] or [#onWithdrawn]. `onResult` can come after `release`, because Raft may commit an
+/// entry after the client has left.
 public interface UnaryPermit extends Permit {
-  /// Works like [#checkServing], for a write that found the store full. The policy may not know yet
-  /// that the store is full, because this write can be the first to detect it.
+  /// Works like [#checkServing], for a write that exceeds the storage quota. The policy first
+  /// updates its view of the member's health, because this write may be the first to find that the
+  /// store is full.
   void checkServingWhenFull();
 
-  /// Accounts for the parsed request.
+  /// Charges the memory of the parsed request to this permit.
   ///
-  /// @param needsLog whether the call cannot finish until this member applies more entries
-  /// @return false if the policy sheds the call, which it then ends itself
+  /// @param dependsOnApply whether the call can finish only if this member keeps applying entries.
+  ///     A member that has stalled may shed such a call
+  /// @return false if the policy sheds the call. The policy then ends the call itself
   /// @throws EtcdException if there is no memory for the request
-  boolean admitRequest(int requestBytes, boolean needsLog);
+  boolean admitRequest(int requestBytes, boolean dependsOnApply);
 
-  /// Acquires the capacity for a write and for its response.
+  /// Admits a write, which then counts against the limit on writes in progress, and reserves memory
+  /// for its response.
   ///
-  /// @return false if the write has to wait. The policy then calls [UnaryLifecycle#resume] or
-  ///     ends the call
+  /// @return false if the write has to wait. The policy later calls [UnaryLifecycle#resume] or ends
+  ///     the call
   /// @throws EtcdException if the write is too large for this member
   boolean admitWrite();
 
-  /// Charges the write to its quotas, immediately before it is proposed.
+  /// Charges the write to the quotas of the key prefixes that it changes. Called immediately before
+  /// the write is proposed.
   ///
-  /// @throws EtcdException if the write exceeds a quota
+  /// @throws EtcdException if the write exceeds a quota, or deletes more keys than the free disk
+  ///     space can record
   void chargeQuotas(AuthInfo principal);
 
-  /// Runs `read` on a thread that the policy chooses, and responds to the call with its result.
+  /// Runs `read` and responds to the call with the result. The policy chooses the thread, and one
+  /// of the three methods of [StoreRead]. The server's `ReadScheduler` copies a few keys, usually
+  /// on the event loop. It passes a larger read to a worker thread, which writes the response
+  /// directly from the store, or in small batches if memory is short.
   void execute(StoreRead read);
 
   /// Acquires the memory for sending a response.
@@ -43,15 +54,17 @@ public interface UnaryPermit extends Permit {
   ///     or ends the call
   boolean admitResponse(int responseBytes);
 
-  /// Whether the permit holds capacity for an entry, and so needs its result even if the client has
-  /// left. Otherwise a client could exceed the bound on writes by canceling them.
+  /// Whether the call's write counts against the limit on writes in progress, or waits to be
+  /// admitted under that limit. If so, the permit needs the result of the proposal even if the
+  /// client has left. Otherwise a client could exceed the limit by canceling its writes.
   boolean awaitsResult();
 
   /// Called when the call's proposal was applied or has failed.
   ///
-  /// @param proposal null if the call has not recorded its proposal, as when it is refused at once
+  /// @param proposal null if [UnaryCall#trackProposal] has not been called yet, for example because
+  ///     the proposal was refused immediately
   void onResult(ApplyResult result, @Nullable Proposal proposal);
 
-  /// Called if the call has ended before Raft received its entry.
+  /// Called instead of [#onResult] if the call was closed before Raft accepted its proposal.
   void onWithdrawn();
 }

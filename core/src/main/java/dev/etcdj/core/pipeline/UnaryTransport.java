@@ -3,15 +3,17 @@ package dev.etcdj.core.pipeline;
 import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.proto.wire.WireMessage;
 
-/// Sends the outcome of a unary call to its client. An adapter implements it and only moves bytes.
-/// The call uses one of the send methods, once. The adapter then calls [CallLifecycle#close] when
-/// it has released the response's memory.
+/// Sends the response or the error of a unary call to the client. Each transport, such as gRPC, has
+/// an adapter that implements this interface and only moves bytes. A call uses one of the send
+/// methods, once; only if sending the response throws does [#sendError] follow. The adapter calls
+/// [CallLifecycle#close] after it has released the response's memory.
 public interface UnaryTransport {
-  /// Sends the response, which is valid only until this method returns. Runs on the call's event
-  /// loop, or on the worker thread of a large read.
+  /// Sends the response. `response` is valid only until this method returns. Runs on the call's
+  /// event loop, or on the worker thread of a large read.
   void sendResponse(WireMessage response);
 
-  /// Whether [#sendPaced] holds only a few chunks of a response at a time. Thread-safe.
+  /// Whether [#sendPaced] sends a response only as fast as the client reads, so that only a few
+  /// chunks of the response are in memory at a time. Thread-safe.
   default boolean canPace() {
     return false;
   }
@@ -21,7 +23,7 @@ public interface UnaryTransport {
     sendResponse(response);
   }
 
-  /// Sends the error. It is also called after writing a response has thrown. Runs on the call's
-  /// event loop.
+  /// Sends an error instead of a response. This method is also called if [#sendResponse] or
+  /// [#sendPaced] has thrown. Runs on the call's event loop.
   void sendError(EtcdException error);
 }

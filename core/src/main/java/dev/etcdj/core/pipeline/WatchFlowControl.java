@@ -2,9 +2,13 @@ package dev.etcdj.core.pipeline;
 
 import dev.etcdj.mvcc.watch.WatchStream;
 
-/// The flow control of a watch stream, in addition to its [FlowControl]. It learns whether the
-/// client or the member is the slower side, so that a policy can throttle the writers when the
-/// member is. The methods run on the call's event loop unless they say otherwise.
+/// The flow control that a watch stream has in addition to its [FlowControl]. The server's
+/// `WatchAdmission` implements it.
+///
+/// The stream's handler reports here when the send queue fills and drains. From that, the policy
+/// learns whether the client or this member is too slow when watchers fall behind. The policy
+/// throttles writes if the member is too slow. The methods run on the call's event loop unless
+/// their comment says otherwise.
 public interface WatchFlowControl {
   WatchStream stream();
 
@@ -17,18 +21,21 @@ public interface WatchFlowControl {
   /// Called when the stream has something to send and the transport's send queue is full.
   default void onSendQueueFull() {}
 
-  /// The maximum size of a round of sending that continues after the send queue is full. Such a
-  /// batch lets many messages share one flush.
+  /// Returns how many bytes the handler may send in one pass over the stream's pending messages,
+  /// even if the send queue becomes full. Sending past a full queue lets many messages go out in
+  /// one flush. With 0, the handler stops as soon as the queue is full.
   default long maxBatchBytes() {
     return 0;
   }
 
-  /// Called after each round of sending.
+  /// Called after each pass in which the handler sends the stream's pending messages.
   ///
-  /// @param excessBytes the part of `sentBytes` that was added to a full send queue
+  /// @param sentBytes the total size of the messages sent in the pass
+  /// @param excessBytes the part of `sentBytes` that was added after the send queue was full
   default void onSent(long sentBytes, long excessBytes) {}
 
-  /// How long the client has been unable to take a message; 0 if it can take one. Thread-safe.
+  /// How long the stream has been unable to send, usually because the client is not reading; 0 if
+  /// the stream can send. Thread-safe.
   default long stalledNanos() {
     return 0;
   }

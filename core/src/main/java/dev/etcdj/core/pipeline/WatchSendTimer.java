@@ -1,7 +1,8 @@
 package dev.etcdj.core.pipeline;
 
-/// Measures how long each round of sending on a watch stream takes. All event loops call it, so it
-/// must be thread-safe and cheap.
+/// Measures how long a watch stream takes to send its pending messages, for the server's metrics.
+/// Each measurement covers one send pass, in which the handler sends messages until none are left
+/// or a limit is reached. All event loops call the timer, so it must be thread-safe and cheap.
 public interface WatchSendTimer {
   /// A timer that measures nothing.
   WatchSendTimer NONE =
@@ -15,8 +16,8 @@ public interface WatchSendTimer {
         public void sent(long startNanos, Kind kind, int events) {}
       };
 
-  /// The kind of messages in a round. A round with any events counts as `EVENTS`, and other rounds
-  /// count as the kind of their last message.
+  /// The kind of messages that one measurement covers. It is `EVENTS` if any of the messages held
+  /// events, and otherwise the kind of the last message.
   enum Kind {
     CONTROL,
     PROGRESS,
@@ -26,8 +27,10 @@ public interface WatchSendTimer {
   /// Returns the start time to pass to [#sent].
   long begin();
 
-  /// Records a round that has ended.
+  /// Records the time that a watch stream took to send a series of messages, from `startNanos`
+  /// until now.
   ///
-  /// @param events the number of events that it sent
+  /// @param startNanos the value that [#begin] returned before the first message
+  /// @param events the total number of events in the messages
   void sent(long startNanos, Kind kind, int events);
 }

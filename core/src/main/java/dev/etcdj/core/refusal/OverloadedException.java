@@ -3,7 +3,8 @@ package dev.etcdj.core.refusal;
 import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.proto.status.RpcError;
 
-/// The error for a request that overload control refused. Its reason labels the metric of refusals.
+/// The error for a request that was refused because the member is overloaded, or because the
+/// request exceeds a size limit. [#reason] becomes a label of the metric that counts refusals.
 public final class OverloadedException extends EtcdException {
   private static final long serialVersionUID = 1L;
 

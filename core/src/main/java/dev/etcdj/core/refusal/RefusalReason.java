@@ -4,55 +4,65 @@ import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.proto.status.RpcError;
 import java.util.Locale;
 
-/// The reason for which a call was refused. The constant's name is the label of a metric.
+/// The reason why a call was refused. The constant's name, in lower case, is a label value of the
+/// metric that counts refusals.
 public enum RefusalReason {
-  /// The memory pool is exhausted, and the call belongs to the pool's largest consumer.
+  /// The memory for calls is exhausted, and this call belongs to the consumer that holds the most
+  /// of that memory. A new call is refused, or an open call is ended.
   OPEN_CALLS,
-  /// The memory pool has no capacity to serve the request or to queue it.
+  /// There is not enough memory to hold the request message, and the request cannot wait for
+  /// memory.
   REQUEST_MEMORY,
   /// A call needed memory for its response, and the wait queue was full or the wait timed out.
   RESPONSE_MEMORY,
-  /// The request exceeds a size limit. Its error names the limit, because a retry would not help.
+  /// The request exceeds a size limit. The error message names the limit, because a retry would not
+  /// help.
   SIZE_LIMIT,
 
-  /// This reason is never used, because writes wait instead while the apply loop is behind (etcd
-  /// refuses them, KV-24). Its label remains for existing dashboards.
+  /// Never used. etcd refuses writes while its apply loop is far behind (KV-24), but this server
+  /// makes them wait. The constant remains so that existing dashboards still find its label.
   APPLY_BACKLOG,
-  /// A write waited for the write window, which limits the writes in progress. It timed out, or it
-  /// was in the longest queue when the queues were full.
+  /// Too many writes are in progress. There are three cases:
+  ///
+  /// - A write waited to be admitted, and timed out.
+  /// - The queues of waiting writes were full, and the write was in the longest queue.
+  /// - The `Waiters` table, where the `Proposer` keeps proposals until they are applied, was full.
   PROPOSAL_BACKLOG,
-  /// The same as [#PROPOSAL_BACKLOG], for a write whose key has watchers that are behind.
+  /// A write to a key whose watchers are behind waited to be admitted. The wait timed out, or the
+  /// queues of waiting writes were full. Other writes get [#PROPOSAL_BACKLOG] in these cases.
   WATCH_BACKLOG,
   /// The queue of proposals for the Raft loop is full.
   RAFT_QUEUE,
-  /// The queue of linearizable reads, or that of large reads, is full.
+  /// Too many linearizable reads wait for a read index, or too many large reads wait for memory or
+  /// for a worker thread.
   READ_QUEUE,
   /// The queue for checking passwords and signing tokens is full.
   PASSWORD_QUEUE,
-  /// The queue of hashes, defragmentations, backups or leader transfers is full.
+  /// Too many maintenance requests, such as hashes, defragmentations, backups or leader transfers,
+  /// are running or waiting.
   MAINTENANCE;
 
-  /// The value of the metric's label.
+  /// The label value for this reason in the metric that counts refusals.
   public String label() {
     return name().toLowerCase(Locale.ROOT);
   }
 
-  /// The error for the client.
+  /// Returns a "too many requests" error with this reason.
   public EtcdException exception() {
     return new OverloadedException(this, RpcError.REQUEST_TOO_MANY_REQUESTS);
   }
 
-  /// The error for a call that has waited for the maximum time.
+  /// Returns a timeout error with this reason, for a call that has waited in a queue for too long.
   public EtcdException timeout() {
     return new OverloadedException(this, RpcError.TIMEOUT);
   }
 
-  /// The error for [#SIZE_LIMIT].
+  /// Returns the error for [#SIZE_LIMIT]. The parameters are the parts of the error message.
   ///
   /// @param subject what exceeds the limit, such as "the request"
-  /// @param limit the limit's name in the table of limits
+  /// @param limit the limit's name, such as "request_fields"
   /// @param size the limit's value, with its unit
-  /// @param remedy what the client can do
+  /// @param remedy what the client can do, such as "split it"
   public static EtcdException sizeLimitExceeded(
       String subject, String limit, String size, String remedy) {
     return new OverloadedException(
@@ -61,7 +71,7 @@ public enum RefusalReason {
             .formatted(subject, limit, size, remedy));
   }
 
-  /// The error for a request with more than `max` fields.
+  /// Returns the error for a request with more than `max` protobuf fields.
   public static EtcdException tooManyFields(long max) {
     return sizeLimitExceeded("the request", "request_fields", max + " fields", "split it");
   }

@@ -1,7 +1,8 @@
-/// Names the reasons for which an overloaded member refuses a request.
+/// Names the reasons why an overloaded member refuses a request.
 ///
-/// The bounded queues of `core` and the server's overload control both throw the errors of
-/// [RefusalReason]. A refusal precedes the proposal, so the request has changed nothing.
+/// [RefusalReason] creates the errors, both for the bounded queues in `core` and for the server's
+/// overload control. A request is refused only before it is proposed to Raft, so a refused request
+/// has changed nothing.
 @NullMarked
 package dev.etcdj.core.refusal;
 
