@@ -4,8 +4,8 @@ import dev.etcdj.core.pipeline.StreamLifecycle;
 import dev.etcdj.core.pipeline.WatchFlowControl;
 import dev.etcdj.mvcc.watch.WatchStream;
 
-/// The statistics of an open watch stream, for reports. Any thread may read them, and gets values
-/// that may be slightly stale.
+/// The statistics of one open watch stream, for monitoring. Any thread may read the statistics, but
+/// the values may be slightly out of date.
 public final class OpenWatch {
   private final StreamLifecycle<?> call;
   private final WatchFlowControl flowControl;
@@ -13,7 +13,7 @@ public final class OpenWatch {
   private final String certificateUser;
   private final long openedNanos;
 
-  /// Runs on the call's event loop, before its first request.
+  /// Runs on the call's event loop, before the client's first request is served.
   OpenWatch(StreamLifecycle<?> call, WatchFlowControl flowControl) {
     this.call = call;
     this.flowControl = flowControl;
@@ -22,17 +22,18 @@ public final class OpenWatch {
     this.openedNanos = call.pipeline.observer().nanos();
   }
 
-  /// The underlying stream. Call only its thread-safe methods.
+  /// Returns the stream that holds the watchers. Call only the thread-safe methods of that stream.
   public WatchStream stream() {
     return flowControl.stream();
   }
 
-  /// See [StreamLifecycle#address].
+  /// Returns the client's IP address and port, or `@` for a Unix socket.
   public String address() {
     return address;
   }
 
-  /// See [StreamLifecycle#user].
+  /// Returns the name of the authenticated user, or else the common name in the client's
+  /// certificate. The result is empty if there is neither.
   public String user() {
     String user = call.authenticatedUser();
     return user.isEmpty() ? certificateUser : user;
@@ -47,7 +48,7 @@ public final class OpenWatch {
     return call.sentBytes();
   }
 
-  /// How long the client has been unable to take a message; 0 if it can take one.
+  /// Returns how long the stream's send queue has been full, or 0 if the queue is not full.
   public long stalledNanos() {
     return flowControl.stalledNanos();
   }

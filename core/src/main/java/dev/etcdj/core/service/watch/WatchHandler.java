@@ -19,42 +19,58 @@ import dev.etcdj.proto.wire.WireMessage;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
-/// Serves one `Watch` stream. It sends the messages of its [WatchStream] in rounds, and a round
-/// begins only when the transport's send queue has capacity. So a client that does not read holds
-/// at most one round of messages, which its permit bounds. The handler takes requests one at a
-/// time, and pauses while too many of their responses are queued.
+/// Serves one `Watch` call: creates and cancels watchers on a [WatchStream], and sends the messages
+/// of that stream to the client.
+///
+/// The handler sends in rounds. A round is one call of [#sendOneRound], which writes up to about
+/// [#MAX_ROUND_BYTES] of messages. A round begins only when the transport's send queue is not full.
+/// So the server buffers about one round at most for a client that does not read, and that memory
+/// is charged to the call's permit.
+///
+/// The handler reads the client's requests one at a time, and stops reading while too many
+/// responses to earlier requests are still unsent.
 final class WatchHandler
     implements StreamHandler<WatchRequest>, StreamCall.MessageSource, ReadCallback, Runnable {
-  /// The bytes that every stream may queue even while memory is short, in addition to one message.
+  /// The stream's send queue in the transport counts as full when it holds this many bytes. Every
+  /// stream may queue this much plus one message, even while the member is short of memory.
   private static final int QUEUED_BYTES = 8 << 10;
 
-  /// The maximum size of a round, enough for fifty events of 20 KB. A round begins only after the
-  /// previous one was sent, so on a busy machine this size limits how fast a stream catches up.
+  /// [#sendOneRound] stops when it has written this many bytes, which is about fifty events of
+  /// 20 KB. The handler writes more only after the send queue has drained, so on a busy machine
+  /// this value limits how fast a stream catches up.
   private static final int MAX_ROUND_BYTES = 1 << 20;
 
   private final WatchOperations.Watch operation;
   private final StreamCall call;
   private final Access access;
   private final WatchStream stream;
-  private final WatchFlowControl flowControl;
+
+  /// Is notified whether this stream can send, so that the overload policy can throttle writes when
+  /// the member delivers events too slowly. The permit's `flowControl()` has a different job: it
+  /// limits the memory of unsent responses.
+  private final WatchFlowControl watchFlowControl;
+
   private final ProgressAfterReads.StreamProgress progress;
 
-  // Coalesces the wake-ups that arrive before the event loop runs this handler.
+  /// True while [#run] is queued on the event loop, so that several wake-ups queue it only once.
   private final AtomicBoolean wakeupPending = new AtomicBoolean();
+
   private final Runnable backgroundRound = this::backgroundRound;
   private boolean backgroundQueued;
 
-  /// The total size of the messages that were polled from the stream.
+  /// The total encoded size of all messages that [#poll] has returned.
   private long polledBytes;
 
   private boolean wantsRequest;
 
-  /// The kind of messages that the current round has sent; null if it has sent none.
+  /// For metrics: the kind of messages that the running [#sendOneRound] has sent. It is `EVENTS` if
+  /// any message had events, and null if no message was sent.
   private WatchSendTimer.@Nullable Kind roundKind;
 
   private int roundEvents;
 
-  /// The request that is being served. It stays set while its authentication waits for an entry.
+  /// The request that is being served, or null. The field stays set while authentication waits for
+  /// this member to apply the log entry that created the caller's token.
   private @Nullable WatchRequest pendingRequest;
 
   WatchHandler(WatchOperations.Watch operation, StreamCall call, Access access) {
@@ -62,32 +78,34 @@ final class WatchHandler
     this.operation = operation;
     this.call = call;
     this.access = access;
-    this.flowControl = call.permit().openWatch(operation.watches, this::wake);
-    this.stream = flowControl.stream();
+    this.watchFlowControl = call.permit().openWatch(operation.watches, this::wake);
+    this.stream = watchFlowControl.stream();
     this.progress = operation.progressAfterReads.open(call.connection(), call.loop(), stream);
-    operation.opened(call, flowControl);
+    operation.opened(call, watchFlowControl);
     call.limitQueuedBytes(QUEUED_BYTES);
     call.request(1);
   }
 
-  /// Queues [#run] on the event loop. The hub calls this from any thread when the stream may have
-  /// messages, and [#onReady] calls it when the transport has capacity again.
+  /// Queues [#run] on the event loop, unless it is queued already. The `WatchHub` calls this method
+  /// from any thread when the stream may have new messages. [#onReady] also calls it when the send
+  /// queue has drained, but only if no watcher of the stream is unsynced.
   private void wake() {
     if (wakeupPending.compareAndSet(false, true)) {
-      flowControl.onEvents();
+      watchFlowControl.onEvents();
       call.loop().enqueue(this);
     }
   }
 
-  /// Sends after a wake-up. A stream with unsynced watchers sends in a background task, so that its
-  /// history does not delay short calls.
+  /// Sends messages on the event loop after [#wake]. If the stream has an unsynced watcher, the
+  /// sending is moved to a low-priority task, so that sending old events does not delay other
+  /// calls.
   @Override
   public void run() {
     wakeupPending.set(false);
     if (stream.isBehind()) {
       queueBackgroundRound();
     } else {
-      sendAll();
+      sendOneRound();
     }
   }
 
@@ -98,12 +116,14 @@ final class WatchHandler
     }
   }
 
+  /// Sends messages if the send queue has capacity. If the queue is full, this task only reports
+  /// that fact to `watchFlowControl` and does not queue itself again. [#onReady] resumes sending.
   private void backgroundRound() {
     backgroundQueued = false;
     if (call.isReady()) {
-      sendAll();
+      sendOneRound();
     } else if (!call.hasEnded()) {
-      flowControl.onSendQueueFull();
+      watchFlowControl.onSendQueueFull();
     }
   }
 
@@ -133,18 +153,19 @@ final class WatchHandler
   private void finishRequest() {
     pendingRequest = null;
     wantsRequest = true;
-    sendAll();
+    sendOneRound();
   }
 
-  /// Creates a watcher, or queues a response with the reason for refusing it. A refusal does not
-  /// end the stream (WATCH-13).
+  /// Creates a watcher, or queues a response that says why the watcher is refused. A refusal does
+  /// not end the stream (WATCH-13).
   ///
-  /// @return false if the authentication has to wait; [#ready] or [#failed] is called later
+  /// @return false if authentication has to wait until this member has applied the log entry that
+  ///     created the caller's token. [#ready] or [#failed] is called when the wait ends
   private boolean create(WatchRequest request) {
     WatchCreateRequest create = request.getCreateRequest();
     try {
-      // The error for a negative revision precedes a permission error (WATCH-10), and stream.create
-      // reports it.
+      // Skip the auth checks for a negative start revision. stream.create refuses such a revision,
+      // and that error takes precedence over a permission error (WATCH-10).
       if (create.getStartRevision() >= 0) {
         AuthInfo principal = access.authenticate(call, this);
         if (principal == null) {
@@ -163,8 +184,9 @@ final class WatchHandler
     return true;
   }
 
-  /// Serves the pending request again, because the entry that created its token has been applied.
-  /// Called on any thread.
+  /// Resumes a create request that was waiting for authentication. Called on any thread when this
+  /// member has applied the log entry that created the caller's token. This method is unrelated to
+  /// [#onReady], which is about the transport.
   @Override
   public void ready() {
     call.loop()
@@ -176,8 +198,9 @@ final class WatchHandler
             });
   }
 
-  /// Called on any thread if the pending request could not be authenticated. An auth error refuses
-  /// only that watcher. Any other error, such as a timeout, ends the stream.
+  /// Called on any thread when a create request has waited for authentication and the wait has
+  /// failed. After an auth error, only the requested watcher is refused. Any other error, such as a
+  /// timeout, ends the stream.
   @Override
   public void failed(EtcdException error) {
     if (!WatchAuthErrors.isAuthError(error)) {
@@ -194,7 +217,7 @@ final class WatchHandler
             });
   }
 
-  /// Unknown filters are ignored (WATCH-55).
+  /// Converts a create request to a [WatchSpec]. Unknown filter types are ignored (WATCH-55).
   private static WatchSpec spec(WatchCreateRequest request) {
     return new WatchSpec(
         WatchOperations.Watch.key(request),
@@ -208,38 +231,45 @@ final class WatchHandler
         request.getFiltersList().contains(WatchCreateRequest.FilterType.NODELETE));
   }
 
-  /// The stream stays open after the client's half-close (WATCH-3).
+  /// Does nothing, because the watchers keep sending events after the client's half-close
+  /// (WATCH-3).
   @Override
   public void onHalfClose() {}
 
   // ---- responses --------------------------------------------------------------------------------
 
-  /// Queues a round instead of sending it. The transport calls this in the middle of a flush, which
-  /// would never end if each stream refilled its send queue at once.
+  /// Called when the transport's send queue has capacity again. This method queues a task to send
+  /// more messages, and sends nothing itself. The transport calls it in the middle of a flush, and
+  /// that flush would never end if each stream refilled its send queue immediately.
   @Override
   public void onReady() {
-    flowControl.onReady();
+    watchFlowControl.onReady();
     if (stream.isBehind()) {
-      // Through wake(), the round would miss the next time slice for background tasks and wait for
-      // one more poll of the sockets.
+      // Queue the low-priority task directly. wake() would first queue run(), which would then
+      // queue the same task. That extra step could delay sending by one event loop iteration.
       queueBackgroundRound();
     } else {
       wake();
     }
   }
 
-  /// Sends one round of messages if the transport has capacity, and asks for the next request.
-  private void sendAll() {
+  /// Sends the waiting messages, up to about [#MAX_ROUND_BYTES], and queues a low-priority task to
+  /// continue if more may be waiting. Then asks the transport for the client's next request, if the
+  /// previous request is finished and the stream can queue another response. If the send queue is
+  /// full, this method sends no message and asks for no request.
+  private void sendOneRound() {
     if (call.hasEnded()) {
       return;
     }
     call.sendHeaders();
     if (!call.isReady()) {
+      // This is not a busy loop: while the send queue is full, the task only calls
+      // onSendQueueFull() and does not queue itself again.
       queueBackgroundRound();
       return;
     }
     long startNanos = operation.watchTimes.begin();
-    boolean more = sendRound();
+    boolean more = writeMessages();
     if (roundKind != null) {
       operation.watchTimes.sent(startNanos, roundKind, roundEvents);
       roundKind = null;
@@ -248,38 +278,43 @@ final class WatchHandler
     if (more) {
       queueBackgroundRound();
     }
-    // A stream that always has more to send must still take requests.
+    // Ask for the next request even if messages remain. Otherwise a stream that always has events
+    // to send would never read a request, such as a cancel.
     if (wantsRequest && stream.acceptsControl()) {
       wantsRequest = false;
       call.request(1);
     }
   }
 
-  /// Fills the transport's send queue, and then adds as much as flow control allows in one batch.
+  /// Writes messages until the transport's send queue is full. Then continues until the total
+  /// reaches [WatchFlowControl#maxBatchBytes], so that many messages share one flush. Both steps
+  /// stop at [#MAX_ROUND_BYTES], or when the stream has no more messages.
   ///
-  /// @return whether the stream may have more messages. If not, it calls [#wake] when it has
-  private boolean sendRound() {
-    flowControl.onReady();
+  /// @return whether the stream may have more messages. After false, the `WatchHub` calls [#wake]
+  ///     when there is a new message
+  private boolean writeMessages() {
+    watchFlowControl.onReady();
     long startBytes = polledBytes;
     boolean more;
     do {
       more = call.sendNext(this);
     } while (more && call.isReady() && polledBytes - startBytes < MAX_ROUND_BYTES);
     long fullAt = polledBytes;
-    long allowed = more ? Math.min(flowControl.maxBatchBytes(), MAX_ROUND_BYTES) : 0;
+    long allowed = more ? Math.min(watchFlowControl.maxBatchBytes(), MAX_ROUND_BYTES) : 0;
     while (more && polledBytes - startBytes < allowed && !call.hasEnded()) {
       more = call.sendNext(this);
     }
-    flowControl.onSent(polledBytes - startBytes, Math.min(polledBytes - fullAt, allowed));
+    watchFlowControl.onSent(polledBytes - startBytes, Math.min(polledBytes - fullAt, allowed));
     return more;
   }
 
   @Override
   public @Nullable WireMessage poll() {
-    flowControl.onReady();
+    watchFlowControl.onReady();
     WatchMessage message = stream.poll();
     if (message == null) {
-      // A stream that is behind keeps its reservation while it waits for history.
+      // Release the memory that was reserved for messages and not used. A stream with an unsynced
+      // watcher keeps that memory, because it is waiting for old events from the store.
       if (!stream.isBehind()) {
         call.permit().flowControl().releaseUnused();
       }
@@ -303,25 +338,27 @@ final class WatchHandler
     }
   }
 
-  /// Messages with events from history are large, so they are written one at a time.
+  /// Returns false while a watcher is unsynced. Messages that carry old events to such a watcher
+  /// are large, so each message gets its own write.
   @Override
   public boolean allowsBatching() {
     return !stream.isBehind();
   }
 
-  /// Sends a last progress notification. A client resumes after the last revision that it received.
-  /// For a key that rarely changes, that revision may be compacted, which would end the watch. Only
-  /// watchers with `progress_notify` are notified, because other clients expect events in every
-  /// response.
+  /// Sends a last progress notification before the client moves to another member. The client
+  /// resumes each watch after the last revision that it received. For a key that rarely changes,
+  /// that revision may be old and already compacted, and the resumed watch would fail. The
+  /// notification gives the client a recent revision. Only watchers with `progress_notify` get it,
+  /// because the clients of other watchers expect events in every response.
   @Override
   public void beforeFailover() {
     stream.notifyProgress();
-    sendAll();
+    sendOneRound();
   }
 
   @Override
   public void onEnd() {
-    flowControl.close();
+    watchFlowControl.close();
     progress.close();
     stream.close();
   }

@@ -53,8 +53,9 @@ public final class WatchOperations {
       return request.getKey().isEmpty() ? SMALLEST_KEY : request.getKey();
     }
 
-    /// Creating a watcher requires read permission (AUTH-75). The range is checked as it was sent,
-    /// so a range end of a single zero byte requires permission for all following keys (WATCH-14).
+    /// A create request requires read permission for the watched range (AUTH-75). Other requests
+    /// require no permission. A `range_end` of a single zero byte requires permission for all keys
+    /// from `key` onward (WATCH-14).
     @Override
     public Permission permission(WatchRequest request) {
       if (!request.hasCreateRequest()) {
@@ -64,7 +65,7 @@ public final class WatchOperations {
       return new Permission.Read(key(create), create.getRangeEnd());
     }
 
-    /// Registers a stream for reports until it is closed.
+    /// Adds the call's statistics to [#open], and removes them when the call is closed.
     void opened(StreamCall call, WatchFlowControl flowControl) {
       if (call instanceof StreamLifecycle<?> lifecycle) {
         OpenWatch watch = new OpenWatch(lifecycle, flowControl);

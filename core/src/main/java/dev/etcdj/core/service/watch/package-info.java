@@ -8,11 +8,14 @@
 /// 1. On the event loop, `StreamLifecycle` opens a [WatchHandler], which opens a `WatchStream` on
 ///    the store's `WatchHub`.
 /// 2. For each create request, the handler authorizes the caller and adds a watcher to the stream.
-/// 3. When the apply loop applies a write to a watched key, the hub calls [WatchHandler#wake],
-///    which queues the handler on its event loop. The thread `watch-sync` does the same when it has
-///    loaded history for an unsynced watcher.
-/// 4. On the event loop, the handler polls the stream for messages and writes them to the
-///    transport, for as long as the client accepts them.
+/// 3. When the apply loop has applied a write, the store passes the write's events to
+///    `KvStore.EventSink.committed`. The `WatchHub` implements that method, which is the link from
+///    a write to the watchers.
+/// 4. If a watcher's range contains a changed key, the hub calls [WatchHandler#wake], which queues
+///    the handler on its event loop. The thread `watch-sync` also calls `wake` when it has read old
+///    events from the store for an unsynced watcher.
+/// 5. On the event loop, the handler polls the stream for messages and writes them to the
+///    transport, for as long as the client keeps reading.
 @NullMarked
 package dev.etcdj.core.service.watch;
 
