@@ -1,4 +1,4 @@
 package dev.etcdj.core.login;
 
-/// Verifies the two kinds of credentials that a client can present: passwords and tokens.
+/// The objects that verify the two kinds of client credentials: passwords and tokens.
 public record Credentials(Passwords passwords, TokenProvider tokens) {}

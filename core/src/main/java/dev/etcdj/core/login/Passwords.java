@@ -24,13 +24,14 @@ import org.jspecify.annotations.Nullable;
 /// Hashes and verifies passwords with bcrypt. bcrypt takes tens of milliseconds by design, so it
 /// runs on a separate executor.
 ///
-/// A successful check is cached, and stays valid as long as the user's hash does not change. The
-/// cache holds only an HMAC, whose key never leaves this process. A repeated login therefore costs
-/// about a microsecond. Identical concurrent checks share one bcrypt run.
+/// A successful check is cached, so a repeated login costs about a microsecond. A cache entry is an
+/// HMAC of the user name, the stored hash and the password, so the entry stops matching when the
+/// user's hash changes. The HMAC key never leaves this process. Concurrent checks of the same user
+/// and password share one bcrypt run.
 ///
-/// A request is refused with "too many requests" if the executor is full, or if too many checks for
-/// the same user are in flight. The second limit keeps password guessing against one user from
-/// delaying the other users.
+/// A request is refused with "too many requests" if the executor's queue is full, or if too many
+/// checks for the same user are in progress. The limit per user ensures that an attacker who
+/// guesses one user's password does not delay the logins of other users.
 public final class Passwords {
   /// bcrypt uses only this many bytes of a password.
   private static final int MAX_BYTES = 72;
@@ -45,7 +46,8 @@ public final class Passwords {
   private final Consumer<byte[]> random;
   private final SecretKeySpec digestKey;
 
-  /// An LRU cache of the digests of successful checks.
+  /// An LRU cache of successful password checks. Each key is the [#digest] of a user name, the
+  /// user's stored hash and the password.
   @GuardedBy("this")
   private final Map<ByteString, Boolean> verified =
       new LinkedHashMap<>(16, 0.75f, true) {
@@ -57,7 +59,7 @@ public final class Passwords {
         }
       };
 
-  /// The callbacks that wait for each check in flight, by digest.
+  /// The callbacks that wait for each unfinished password check. The key is the check's [#digest].
   @GuardedBy("this")
   private final Map<ByteString, List<Consumer<Outcome>>> inFlight = new HashMap<>();
 
@@ -68,13 +70,13 @@ public final class Passwords {
   public enum Outcome {
     RIGHT,
     WRONG,
-    /// The check was refused because of overload.
+    /// The password was not checked, because too many checks are in progress.
     NOT_CHECKED
   }
 
-  /// @param cost the bcrypt cost of new hashes; a value outside 4 to 31 is replaced by the default
-  ///     (AUTH-53)
-  /// @param executor may throw [RejectedExecutionException] when it is full
+  /// @param cost the bcrypt cost of new hashes; a value outside 4 to 31 is replaced by
+  ///     [#DEFAULT_COST] (AUTH-53)
+  /// @param executor runs bcrypt; may throw [RejectedExecutionException] when its queue is full
   /// @param random fills an array with cryptographically secure random bytes
   public Passwords(int cost, Executor executor, Consumer<byte[]> random) {
     this.cost = cost < BCrypt.MIN_COST || cost > BCrypt.MAX_COST ? DEFAULT_COST : cost;
@@ -111,7 +113,7 @@ public final class Passwords {
   /// Checks whether `password` is the password of `user`. The callback runs either immediately, or
   /// later on another thread.
   ///
-  /// @param hash the user's stored hash; the check uses the cost that is encoded in it
+  /// @param hash the user's stored bcrypt hash, which also contains the bcrypt cost for this check
   public void check(String user, ByteString hash, String password, Consumer<Outcome> callback) {
     ByteString digest = digest(user, hash, password);
     Outcome immediate;
@@ -134,7 +136,8 @@ public final class Passwords {
     try {
       execute(() -> check(user, digest, hash, password));
     } catch (EtcdException e) {
-      // This also refuses the callers that have joined this check in the meantime.
+      // The executor is full. Refuse this check, and also any identical checks that have started to
+      // wait for it since the lock was released.
       complete(user, digest, Outcome.NOT_CHECKED);
     }
   }

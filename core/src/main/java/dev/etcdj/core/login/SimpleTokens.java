@@ -9,11 +9,13 @@ import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
-/// etcd's simple tokens, which the log replicates to every member (AUTH-55..59). A token consists
-/// of 16 random letters, a dot, and the index of the entry that created it. Tokens are kept only in
-/// memory, and expire one TTL after their last use on this member.
+/// Implements etcd's simple tokens (AUTH-55..59). Every member creates the same token when it
+/// applies a login entry from the Raft log. A token consists of 16 random letters, a dot, and the
+/// log index of that entry. Tokens are kept only in memory. A token expires on this member when it
+/// has not been used here for the TTL.
 ///
-/// When `MAX_TOKENS` is reached, the tokens whose idle time is at least the average are evicted.
+/// If a login finds [#MAX_TOKENS] tokens stored, every token whose idle time is at least the
+/// average idle time is evicted.
 public final class SimpleTokens implements TokenProvider, AuthListener {
   static final int MAX_TOKENS = 1 << 17;
   public static final long SWEEP_NANOS = 1_000_000_000L;
@@ -26,9 +28,10 @@ public final class SimpleTokens implements TokenProvider, AuthListener {
   private final Map<String, Session> sessions = new ConcurrentHashMap<>();
 
   private static final class Session {
-    // A lookup replaces this when the auth revision has changed. Racing threads write equal values.
+    // The token's user. find() replaces the value when the auth revision has changed. No lock is
+    // needed, because threads that see the same auth revision write equal values.
     volatile AuthInfo principal;
-    // Written by each lookup, and read by the sweep.
+    // Written by find() on any thread. Read by find(), sweep() and evictIdleTokens().
     volatile long lastUsedNanos;
 
     Session(AuthInfo principal, long lastUsedNanos) {
@@ -73,8 +76,8 @@ public final class SimpleTokens implements TokenProvider, AuthListener {
       return null;
     }
     long now = nanoClock.getAsLong();
-    // The token has expired but the sweep is late, for example because a test has advanced the
-    // clock. This lookup must not revive the token.
+    // Reject an expired token that sweep() should already have removed. Otherwise this lookup would
+    // renew the token. The sweep can be late, for example when a test advances the clock.
     if (now - session.lastUsedNanos - SWEEP_NANOS > ttlNanos) {
       return null;
     }
@@ -97,8 +100,8 @@ public final class SimpleTokens implements TokenProvider, AuthListener {
     }
   }
 
-  /// Removes the tokens that were idle for longer than the TTL (AUTH-57). The owner must call this
-  /// every second.
+  /// Removes the tokens that were idle for longer than the TTL (AUTH-57). The code that creates
+  /// this object must call this method every [#SWEEP_NANOS].
   public void sweep() {
     long now = nanoClock.getAsLong();
     sessions.values().removeIf(session -> now - session.lastUsedNanos > ttlNanos);

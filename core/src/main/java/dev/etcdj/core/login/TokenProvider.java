@@ -7,8 +7,9 @@ import org.jspecify.annotations.Nullable;
 
 /// Issues tokens to users that have logged in, and looks up the user of a token. Thread-safe.
 public interface TokenProvider {
-  /// Returns the random prefix of a new token, which is proposed with the login. It is empty if
-  /// this kind of token is not created through the log.
+  /// Returns the random part of a new token. The caller puts the prefix into the login entry that
+  /// it proposes to Raft, so that every member creates the same token. The prefix is empty for
+  /// tokens that members do not store, such as JWTs.
   String newPrefix();
 
   /// Passes the token for a successful login to `callback`, immediately or later, on any thread.
@@ -21,6 +22,7 @@ public interface TokenProvider {
   /// @param authRevision the current auth revision
   @Nullable AuthInfo find(String token, long authRevision);
 
-  /// Returns the index of the entry that created `token`, or 0 if no entry created it.
+  /// Returns the Raft log index of the login entry that created `token`, as the token states it.
+  /// Returns 0 if the token contains no index.
   long creationIndex(String token);
 }

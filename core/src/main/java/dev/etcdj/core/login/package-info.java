@@ -7,9 +7,10 @@
 /// |---|---|---|
 /// | any | finds the user of a token, and requests a password check | nothing |
 /// | apply-loop | creates and invalidates simple tokens | nothing |
-/// | passwords | runs bcrypt | the CPU |
+/// | passwords | runs bcrypt | nothing, but one run takes tens of milliseconds |
 ///
-/// The package limits the number of tokens, cached checks, queued checks, and checks per user.
+/// There are limits on the number of stored tokens, of cached password checks, of queued password
+/// checks, and of concurrent password checks for one user.
 @NullMarked
 package dev.etcdj.core.login;
 

@@ -34,11 +34,13 @@ import java.util.function.LongSupplier;
 /// One member of a cluster, without sockets and threads: Raft, the WAL, the state machine, watches
 /// and leases.
 ///
-/// The owner drives the [#storageAgents] and the [#loopAgents], passes the other members' messages
-/// to [#raft], and calls [#start]. To shut down, it stops the [#machine], stops driving the agents,
-/// and calls [#close].
+/// The work of a node is done by [Agent]s, which are loops that have no thread of their own. The
+/// code that creates the node runs the [#storageAgents] and the [#loopAgents], passes the Raft
+/// messages of other members to [#raft], and calls [#start]. To shut down, that code calls
+/// [StateMachine#stop], stops running the agents, and calls [#close].
 public final class CoreNode implements AutoCloseable {
-  /// As in etcd, a watch response may exceed the request limit by this much before it is split.
+  /// As in etcd, a watch response is split into fragments when it exceeds `--max-request-bytes` by
+  /// this many bytes, if the watcher has asked for fragments.
   private static final int FRAGMENT_OVERHEAD_BYTES = 512 << 10;
 
   private final NodeConfig config;
@@ -56,12 +58,12 @@ public final class CoreNode implements AutoCloseable {
   private final StateMachine machine;
   private final LeaseTasks leaseTasks;
 
-  /// The clock, the randomness and the network, which the simulation replaces.
+  /// The clock, the random numbers and the network of a node. Simulation tests replace all three.
   ///
   /// @param nanoClock a monotonic clock
   /// @param randomInt returns a number that is at least 0 and less than its argument
-  /// @param peers sends Raft messages; it receives the members' URLs in [#start]
-  /// @param calls sends all other requests to members
+  /// @param peers sends Raft messages to other members; [CoreNode#start] gives it their URLs
+  /// @param calls sends the requests to other members that are not Raft messages
   public record Dependencies(
       LongSupplier nanoClock,
       IntUnaryOperator randomInt,
@@ -92,8 +94,9 @@ public final class CoreNode implements AutoCloseable {
     this.watches = new WatchHub(watchOptions(), clock, dependencies.randomInt(), wakeups.watch());
     this.walWriter =
         new WalWriter(wal, limits.queues().wal(), wakeups.wal(), walMetrics, listener::failed);
-    // Raft and the state machine depend on each other. Raft is built first, so its callbacks read
-    // the fields that are assigned later only when they run.
+    // The Raft loop and the state machine depend on each other, and the Raft loop is built first.
+    // So it gets method references, such as this::machine, which read a field only when they are
+    // called. By then this constructor has assigned the field.
     this.peerUpdates = new PeerUpdates(dependencies.peers(), this::membership, health, listener);
     this.events =
         new RaftEventDispatcher(dependencies.trace(), this::machine, this::leaseTasks, health);
@@ -217,19 +220,24 @@ public final class CoreNode implements AutoCloseable {
         storage.log().appliedChanges());
   }
 
-  /// The agents that read and write the store and the WAL. Start them before the [#loopAgents].
+  /// Returns the agents that read and write the store and the WAL. Start these agents before the
+  /// [#loopAgents].
   public List<DrivenAgent> storageAgents() {
     Backend backend = storage.backend();
     var preparer = storage.log().wal().preparer();
     preparer.wakeWith(wakeups.segments());
     var reader = storage.log().wal().reader();
     reader.wakeWith(wakeups.walRead());
-    // A snapshot from the leader replaces the KvStore, so each step looks it up.
+    // Installing a snapshot from the leader replaces the KvStore, so the agent looks up the current
+    // KvStore on each call.
     Agent compaction =
         new FunctionAgent(
             "compaction",
             () -> machine.state().kv().doWork(),
             () -> machine.state().kv().nanosUntilDue());
+    // Under light load, the wal-sync thread may also run the Raft loop and the apply loop inline,
+    // right after it has synced the WAL. A single write then avoids two thread switches. Under
+    // heavy load, each of the two loops runs on its own thread.
     Agent walSync =
         new ChainedAgent(
             new FunctionAgent("wal-sync", walWriter::doWork, CoreNode::never),
@@ -252,7 +260,7 @@ public final class CoreNode implements AutoCloseable {
             wakeups.segments()));
   }
 
-  /// The apply loop, the timers and the Raft loop, in the order in which they must be started.
+  /// Returns the agents of the apply loop, the timers and the Raft loop. Start them in this order.
   public List<DrivenAgent> loopAgents() {
     return List.of(
         new DrivenAgent(applyLoop(), wakeups.apply()),
@@ -264,14 +272,16 @@ public final class CoreNode implements AutoCloseable {
     return Long.MAX_VALUE;
   }
 
-  /// Gives the members' URLs to the transport, and starts the timeouts and the expiry of leases.
+  /// Gives the members' URLs to the transport. Starts the timers that retry and time out requests,
+  /// and the timers that expire and checkpoint leases.
   public void start() {
     peerUpdates.open();
     machine.start();
     leaseTasks.start(machine.timers());
   }
 
-  /// Registers the path and handler of each request that this node serves for other members.
+  /// Passes to `routes` the URL path and the handler of each lease request that other members may
+  /// send to this node.
   public void addPeerRoutes(BiConsumer<String, PeerCalls.Handler> routes) {
     leaseTasks.addPeerRoutes(routes);
   }
@@ -297,12 +307,13 @@ public final class CoreNode implements AutoCloseable {
     return leaseTasks.renewals;
   }
 
-  /// How many leader transfers this member has made for this kind of reason. Thread-safe.
+  /// Returns how many times this member has transferred its leadership for a reason of the given
+  /// kind. Thread-safe.
   public long transfersTotal(TransferReason.Kind kind) {
     return events.transfers(kind);
   }
 
-  /// How many revokes of expired leases this member has proposed. Thread-safe.
+  /// Returns how many times this member has proposed to revoke an expired lease. Thread-safe.
   public long expiredLeasesTotal() {
     return leaseTasks.expirer.expiredTotal();
   }
@@ -323,7 +334,7 @@ public final class CoreNode implements AutoCloseable {
     return machine.membership();
   }
 
-  /// Syncs and closes the WAL and the store. No agent may be running.
+  /// Syncs and closes the WAL and the store. All agents must have stopped before this call.
   @Override
   public void close() {
     watches.close();

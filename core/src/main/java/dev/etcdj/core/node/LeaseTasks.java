@@ -14,8 +14,8 @@ import dev.etcdj.core.lease.LocalLeader;
 import java.util.function.BiConsumer;
 import java.util.function.LongSupplier;
 
-/// Assembles the parts of a [CoreNode] that renew, expire and checkpoint leases, and that send
-/// their remaining times to the next leader.
+/// Creates the parts of a [CoreNode] that renew, expire and checkpoint leases, and the part that
+/// sends the leases' remaining TTLs to the next leader during a leader transfer.
 final class LeaseTasks {
   final LeaseRenewals renewals;
   final LeaseTimeTransfer timeTransfer;
@@ -71,6 +71,7 @@ final class LeaseTasks {
     checkpointer.start(timers);
   }
 
+  /// Notifies the lease tasks that the Raft state, such as the leader or the term, has changed.
   /// Runs on the Raft loop.
   void viewChanged(RaftView before, RaftView now) {
     timeTransfer.leadershipChanged(now);

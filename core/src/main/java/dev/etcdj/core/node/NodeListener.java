@@ -4,8 +4,8 @@ import dev.etcdj.mvcc.KvStore;
 import dev.etcdj.mvcc.StoreMetrics;
 import java.util.function.BooleanSupplier;
 
-/// Receives the events of a [CoreNode]. The methods that return a wrapper let metrics and tests
-/// observe the calls between the node's parts.
+/// Receives the events of a [CoreNode]. Metrics and tests override the `wrap` methods to observe
+/// the calls between the node's parts.
 public interface NodeListener extends StateMachine.Listener {
   /// Wraps the sink that passes events from the store to the watchers.
   default KvStore.EventSink wrapEventSink(KvStore.EventSink next) {
@@ -16,21 +16,24 @@ public interface NodeListener extends StateMachine.Listener {
     return StoreMetrics.NONE;
   }
 
-  /// Wraps the `doWork` step of the agent that commits the backend.
+  /// Wraps `Backend.doWork`, the method that commits the store's pending writes to disk.
   default BooleanSupplier wrapBackendWork(BooleanSupplier work) {
     return work;
   }
 
-  /// The store is durable up to the index of a snapshot record, so the log before that record can
-  /// be discarded.
+  /// Called when a checkpoint has made the store durable up to an applied index. The log entries up
+  /// to that index are not needed for recovery after this call.
   ///
-  /// @param collectNanos how long the apply loop took to report its applied index
+  /// @param collectNanos how long the checkpoint waited for the apply loop to report the applied
+  ///     index
   /// @param commitNanos how long the store's commit took
   default void snapshotSaved(long collectNanos, long commitNanos) {}
 
-  /// This member was removed from the cluster. Runs on the apply loop or in [CoreNode#start].
+  /// Called when this member has been removed from the cluster. Runs on the apply loop or in
+  /// [CoreNode#start].
   void removed();
 
-  /// The node has a fatal error and must be stopped. Any thread may call it, more than once.
+  /// Called when the node has had a fatal error and must be stopped. This method may be called on
+  /// any thread, and more than once.
   void failed(Throwable cause);
 }

@@ -27,9 +27,9 @@ import dev.etcdj.mvcc.watch.WatchHub;
 import java.util.ArrayList;
 import java.util.List;
 
-/// The RPCs of the `KV`, `Watch`, `Lease` and `Auth` services of a [CoreNode], and the pipeline
-/// that runs their calls. A transport adapter looks up an operation, and uses the [#pipeline] to
-/// create a lifecycle for each call.
+/// The RPCs of the `KV`, `Watch`, `Lease` and `Auth` services of a [CoreNode], and the [Pipeline]
+/// that runs their calls. For each incoming call, a transport such as gRPC looks up the RPC in
+/// [#operations], and passes the call to the [#pipeline].
 public final class NodeServices {
   private final Pipeline pipeline;
   private final ResponseHeaders headers;
@@ -39,7 +39,7 @@ public final class NodeServices {
   private final LeaseOperations.Grant grant;
   private final WatchOperations.Watch watch;
 
-  /// The parts of a node that serve requests.
+  /// The parts of a [CoreNode] that the services use.
   public record Parts(
       NodeConfig config,
       RaftHandle raft,
@@ -47,7 +47,8 @@ public final class NodeServices {
       WatchHub watches,
       LeaseRenewals renewals) {}
 
-  /// The dependencies of the services that the owner of a node supplies.
+  /// The dependencies of the services that are not part of the [CoreNode]. The server, or a test,
+  /// supplies them.
   public record Options(
       OverloadPolicy policy,
       Credentials credentials,

@@ -16,7 +16,8 @@ import java.util.function.LongConsumer;
 ///
 /// @param file the store's path, for error messages
 /// @param installer creates the installer that replaces the state with a snapshot from the leader
-/// @param onCheckpoint receives the applied index whenever the store is durable up to it
+/// @param onCheckpoint is called with a log index each time a checkpoint has made the store durable
+///     up to that index
 public record NodeStorage(
     long memberId,
     long clusterId,
@@ -25,13 +26,14 @@ public record NodeStorage(
     Path file,
     BiFunction<ReplicatedState, WatchHub, SnapshotInstaller> installer,
     LongConsumer onCheckpoint) {
-  /// The Raft log as it was recovered.
+  /// The Raft log, as recovered from the WAL at startup.
   ///
   /// @param memory holds the hard state, the newest snapshot record and the entries after `applied`
-  /// @param applied the store's consistent index
+  /// @param applied the index of the last entry that the store contains (etcd's consistent index)
   /// @param compactedIndex the WAL holds the entries above this index
-  /// @param appliedChanges the configuration changes after the snapshot record, up to `applied`
-  /// @param firstStart whether this member has never acknowledged an entry
+  /// @param appliedChanges the configuration change entries whose index is above the index of the
+  ///     newest snapshot record, and at most `applied`
+  /// @param firstStart whether this member has never acknowledged an entry to a leader
   public record Log(
       Wal wal,
       MemoryLog memory,

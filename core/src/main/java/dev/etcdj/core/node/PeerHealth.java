@@ -9,21 +9,25 @@ public interface PeerHealth {
     return true;
   }
 
-  /// Whether member `id`, whose log matches up to `match`, is a preferred next leader.
+  /// Whether a leader transfer should prefer member `id` as the next leader.
+  ///
+  /// @param match the match index of that member: the highest log index known to be replicated to
+  ///     it
   default boolean isPreferred(long id, long match) {
     return true;
   }
 
-  /// Whether this member should let member `id` win an election.
+  /// Whether this member should avoid becoming the leader if member `id` can be elected instead.
   default boolean yieldsTo(long id) {
     return false;
   }
 
-  /// Whether all members can apply the entries that checkpoint leases.
+  /// Whether all members can apply lease checkpoint entries, which record a lease's remaining TTL.
   default boolean allAcceptCheckpoints() {
     return true;
   }
 
-  /// Member `id` was added, or its URLs have changed.
+  /// Called when member `id` was added or its URLs have changed. Also called for every member when
+  /// the node starts.
   default void onMemberChanged(long id) {}
 }

@@ -9,8 +9,10 @@ import java.util.function.Supplier;
 
 /// Forwards membership changes to the transport, once the [CoreNode] has started.
 ///
-/// A joining member applies its first entries while [#open] runs. The lock ensures that their
-/// changes are neither missed nor overwritten. No thread blocks while it holds the lock.
+/// [#open] gives the current members to the transport. On a member that has just joined, the apply
+/// loop may apply membership changes at the same time. The methods are synchronized so that such a
+/// change is not lost, and is not overwritten with older URLs by [#open]. No thread blocks while it
+/// holds the lock.
 final class PeerUpdates implements PeerDirectory {
   private final PeerTransport peers;
   private final Supplier<Membership> membership;

@@ -12,8 +12,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
 
-/// Dispatches the Raft loop's events to the parts of a [CoreNode], and logs and counts leader
-/// transfers. The parts are built after the Raft loop, so they come from suppliers.
+/// Dispatches the Raft loop's events to the state machine and the lease tasks, and logs and counts
+/// leader transfers. The state machine and the lease tasks are created after this dispatcher, so
+/// the constructor takes suppliers for them.
 final class RaftEventDispatcher implements RaftEvents {
   private final TraceSink trace;
   private final Supplier<StateMachine> machine;
@@ -71,7 +72,8 @@ final class RaftEventDispatcher implements RaftEvents {
     machine.get().readStates(states);
   }
 
-  /// How many leader transfers this member has made for this kind of reason. Thread-safe.
+  /// Returns how many times this member has transferred its leadership for a reason of the given
+  /// kind. Thread-safe.
   long transfers(TransferReason.Kind kind) {
     return transfers.getOrDefault(kind, 0L);
   }

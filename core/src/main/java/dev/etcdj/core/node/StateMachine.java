@@ -39,10 +39,11 @@ import java.util.function.Function;
 import java.util.function.IntUnaryOperator;
 import java.util.function.LongSupplier;
 
-/// Assembles the replicated state, the apply loop, and the entry points for writes and reads. It
-/// accesses Raft only through a [RaftHandle], and has no logic of its own.
+/// Creates and connects the replicated state, the apply loop, the [Proposer] for writes, and
+/// [LinearizableReads] for reads. This class accesses Raft only through a [RaftHandle].
 ///
-/// The owner drives [#applyLoop] and [#timers], and forwards Raft's events to this class.
+/// The code that creates a state machine must run the agents [#applyLoop] and [#timers], and must
+/// forward the Raft loop's events to the [RaftEvents] methods of this class.
 public final class StateMachine implements RaftEvents {
   private static final long READ_RETRY_NANOS = 500_000_000L;
 
@@ -63,14 +64,14 @@ public final class StateMachine implements RaftEvents {
 
   /// The IDs of this member and its cluster.
   ///
-  /// @param randomInt generates the first request ID
+  /// @param randomInt the source of random numbers from which the first request ID is chosen
   public record Identity(long member, long cluster, IntUnaryOperator randomInt) {}
 
   /// The storage of the replicated state.
   ///
   /// @param file the store's path, for error messages
-  /// @param openKv opens the key-value store on `backend`, and attaches its keys to the given
-  ///     leases
+  /// @param openKv opens the key-value store on `backend`, and attaches each stored key that has a
+  ///     lease to that lease in the given [LeaseStore]
   /// @param installer creates the installer that replaces the state with a snapshot from the leader
   /// @param logDisk reports whether the WAL's disk is full
   public record Storage(
@@ -80,22 +81,23 @@ public final class StateMachine implements RaftEvents {
       Function<ReplicatedState, SnapshotInstaller> installer,
       StoreSpace.LogDisk logDisk) {}
 
-  /// The interfaces to the other members.
+  /// The objects through which the state machine interacts with the other members.
   ///
   /// @param directory is notified of membership changes
   /// @param connections reports which members are connected, and since when
   public record Peers(RaftHandle raft, PeerDirectory directory, Connections connections) {}
 
-  /// The clock, and the callbacks that wake the state machine's agents.
+  /// The clock, and the callbacks that wake the apply loop and the timers.
   ///
   /// @param nanoClock a monotonic clock
-  /// @param wakeApply wakes the apply loop when it has work
-  /// @param wakeTimers wakes the timers when they have work
+  /// @param wakeApply is called when the apply loop has new work
+  /// @param wakeTimers is called when [Timers] has new work
   public record Scheduling(LongSupplier nanoClock, Runnable wakeApply, Runnable wakeTimers) {}
 
   /// Receives the events of a state machine.
   public interface Listener {
-    /// Wraps the listener that receives lease changes.
+    /// Returns the listener to notify of lease changes. An override may wrap `next` to observe the
+    /// changes, and must forward each change to `next`.
     default LeaseListener wrapLeaseListener(LeaseListener next) {
       return next;
     }
@@ -105,8 +107,8 @@ public final class StateMachine implements RaftEvents {
       return ApplyListener.NONE;
     }
 
-    /// This member is the leader and has applied the first entry of its term. Runs on the apply
-    /// loop.
+    /// Called on the apply loop when this member is the leader and has applied the first entry of
+    /// its term.
     default void termBegan() {}
   }
 
@@ -250,7 +252,8 @@ public final class StateMachine implements RaftEvents {
     proposer.raiseNoSpace(onComplete);
   }
 
-  /// Runs on the apply loop when it has applied the first entry of a leader's term.
+  /// Called on the apply loop, on leaders and followers, after the first entry of `term` has been
+  /// applied.
   private void termBegan(long term) {
     proposer.termBegan(term);
     reads.termBegan();

@@ -10,8 +10,9 @@ import java.util.function.LongConsumer;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
-/// Makes the store durable up to the applied index. It reads that index on the apply loop and then
-/// commits the backend, so the commit covers at least that index.
+/// Makes the store durable up to the applied index. The checkpointer first reads the applied index
+/// on the apply loop, and then commits the backend. Because of this order, the commit includes
+/// every entry up to that index.
 record StoreCheckpointer(
     Supplier<ApplyLoop> applyLoop,
     Backend backend,

@@ -3,7 +3,8 @@ package dev.etcdj.core.node;
 import dev.etcdj.core.agent.Wakeup;
 import java.util.List;
 
-/// The wake-up signal of each agent of a [CoreNode]. The signals are created before the agents.
+/// One [Wakeup] for each agent of a [CoreNode]. The wake-ups are created before the agents, so that
+/// an agent's constructor can take the wake-ups of other agents.
 public record Wakeups(
     Wakeup backend,
     Wakeup compaction,

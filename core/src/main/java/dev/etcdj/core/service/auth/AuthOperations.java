@@ -42,13 +42,14 @@ import java.util.List;
 import java.util.function.Function;
 import java.util.function.ToLongFunction;
 
-/// The RPCs of the service `etcdserverpb.Auth`, except those in [PasswordOperations]. All of them
-/// are proposed to Raft, even the reads, and the apply loop checks their permissions.
+/// The RPCs of the service `etcdserverpb.Auth`, except the RPCs in [PasswordOperations]. Every
+/// request is proposed to Raft, even a read-only request, and the apply loop checks the caller's
+/// permission.
 public final class AuthOperations {
   private AuthOperations() {}
 
-  /// An RPC that proposes its request unchanged, and builds its response from a header and the
-  /// result of the entry.
+  /// An RPC that proposes its request to Raft unchanged, and builds the response from the result of
+  /// applying that log entry.
   private static final class Rpc<Q extends MessageLite, R extends ApplyResult>
       extends ProposedOperation<Q, R> {
     private final ResponseHeaders headers;
@@ -97,7 +98,8 @@ public final class AuthOperations {
     MessageLite create(ResponseHeader header, R result);
   }
 
-  /// Defines a change that only root may make, and whose response has only a header.
+  /// Creates an RPC that changes the auth state. The RPC requires the root role, and its response
+  /// has only a header.
   private static <Q extends MessageLite> Rpc<Q, ApplyResult.AuthDone> change(
       ResponseHeaders headers,
       String method,
@@ -216,7 +218,7 @@ public final class AuthOperations {
             header -> AuthRoleRevokePermissionResponse.newBuilder().setHeader(header).build()));
   }
 
-  /// Defines `AuthStatus`, which requires no permission (AUTH-8).
+  /// Creates the RPC `AuthStatus`, which requires no permission (AUTH-8).
   private static Operation<?> status(ResponseHeaders headers) {
     return new Rpc<>(
         headers,

@@ -29,14 +29,15 @@ import dev.etcdj.proto.etcdserverpb.InternalRaftRequest;
 import dev.etcdj.proto.status.RpcError;
 import java.util.function.Consumer;
 
-/// The RPCs of the service `etcdserverpb.Auth` that hash or verify a password. They do so on
-/// another thread than the call's event loop, and before they propose anything, so that no
-/// plaintext password enters the Raft log (AUTH-10).
+/// The RPCs of the service `etcdserverpb.Auth` that hash or verify a password. bcrypt is slow, so
+/// it does not run on the call's event loop. The password is hashed or verified before anything is
+/// proposed, so that no plaintext password enters the Raft log (AUTH-10).
 public final class PasswordOperations {
   private PasswordOperations() {}
 
-  /// Proposes a request with its password replaced by a hash. Hashing is expensive, so the root
-  /// permission is checked first. The apply loop checks it again.
+  /// An RPC that replaces the password in its request with a hash, and then proposes the request.
+  /// Hashing is expensive, so the caller's root permission is checked before hashing. The apply
+  /// loop checks the permission again.
   private abstract static class HashingOperation<Q extends MessageLite>
       extends ProposedOperation<Q, ApplyResult.AuthDone> {
     final ResponseHeaders headers;
@@ -58,7 +59,7 @@ public final class PasswordOperations {
       this.passwords = passwords;
     }
 
-    /// Returns the plaintext password; empty if there is nothing to hash.
+    /// Returns the plaintext password of the request, which may be empty.
     abstract String password(Q request);
 
     abstract boolean needsHash(Q request);
@@ -107,7 +108,8 @@ public final class PasswordOperations {
           InternalRaftRequest.AUTH_USER_ADD_FIELD_NUMBER);
     }
 
-    /// An empty password is hashed too, and the user can log in with it (AUTH-12).
+    /// Returns true unless the request sets `no_password`. Even an empty password is hashed, and
+    /// the new user can log in with the empty password (AUTH-12).
     @Override
     boolean needsHash(AuthUserAddRequest request) {
       return !request.getOptions().getNoPassword();
@@ -141,7 +143,8 @@ public final class PasswordOperations {
           InternalRaftRequest.AUTH_USER_CHANGE_PASSWORD_FIELD_NUMBER);
     }
 
-    /// An empty password stores an empty hash, so the user cannot log in afterwards (AUTH-15).
+    /// Returns false for an empty password. An empty hash is then stored, so the user cannot log in
+    /// afterwards (AUTH-15).
     @Override
     boolean needsHash(AuthUserChangePasswordRequest request) {
       return !request.getPassword().isEmpty();
@@ -167,8 +170,9 @@ public final class PasswordOperations {
     }
   }
 
-  /// Verifies the password on this member after a read index, then proposes the login, and issues a
-  /// token when that is applied (AUTH-50).
+  /// The `Authenticate` RPC. It reads the user's password hash with a linearizable read, verifies
+  /// the password on this member, and proposes a login entry to Raft. When that entry is applied,
+  /// the RPC responds with a token (AUTH-50).
   public static final class Authenticate extends UnaryOperation<AuthenticateRequest> {
     private final ReplicatedState state;
     private final ResponseHeaders headers;
@@ -271,8 +275,8 @@ public final class PasswordOperations {
           .build();
     }
 
-    /// Wraps `next` in a callback that runs it on the call's event loop, unless the call has ended.
-    /// An exception from `next` becomes the call's error.
+    /// Returns a callback that runs `next` on the call's event loop, unless the call has ended. If
+    /// `next` throws, the call fails with that error.
     private <T> Consumer<T> onLoop(UnaryCall<AuthenticateRequest> call, Consumer<T> next) {
       return value ->
           call.loop()

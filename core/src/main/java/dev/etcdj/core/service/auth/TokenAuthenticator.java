@@ -13,7 +13,8 @@ import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.proto.status.RpcError;
 import org.jspecify.annotations.Nullable;
 
-/// Identifies a caller by its token, or by its certificate if it sends no token (AUTH-40..43).
+/// Identifies a caller by its token. A caller that sends no token is identified by the common name
+/// in its client certificate, or else is anonymous (AUTH-40..43).
 public final class TokenAuthenticator implements Authenticator {
   private static final String BEARER = "Bearer ";
 
@@ -57,9 +58,12 @@ public final class TokenAuthenticator implements Authenticator {
     return tokens.creationIndex(token) > applier.appliedIndex();
   }
 
-  /// Waits for the entry that created the token, which another member may have applied first
-  /// (AUTH-56). A linearizable read waits for every entry whose response any client has received.
-  /// If the token's index is still not applied after that, the token is invalid.
+  /// Waits until this member has applied the log entry that created `token`. The client may have
+  /// received the token from a member that is ahead of this one (AUTH-56).
+  ///
+  /// The wait is a linearizable read, which completes only when this member has applied every entry
+  /// that was committed before the read began. If the log index in the token is still above the
+  /// applied index after that, no member has issued the token, and `callback` fails.
   private void awaitEntry(String token, ReadCallback callback) {
     readIndex.await(
         new ReadCallback() {

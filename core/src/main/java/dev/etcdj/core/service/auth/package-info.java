@@ -1,7 +1,7 @@
 /// Serves the Auth service, and identifies callers by their tokens.
 ///
-/// Read in this order: [AuthOperations], [PasswordOperations] (those that hash a password),
-/// [TokenAuthenticator].
+/// Read in this order: [AuthOperations], [PasswordOperations] (the RPCs that hash or verify a
+/// password), [TokenAuthenticator].
 @NullMarked
 package dev.etcdj.core.service.auth;
 

@@ -5,19 +5,21 @@ import dev.etcdj.mvcc.txn.RangeQuery;
 import java.util.Comparator;
 import java.util.List;
 
-/// Sorts one chunk of a streamed range whose request has a sort target and the order `NONE`. etcd
-/// sorts such a range in ascending order of the target (KV-45, KV-56).
+/// Sorts one chunk of a `RangeStream` response, if the request has a sort target other than `KEY`
+/// and the sort order `NONE`. For such a request, etcd sorts each chunk separately, in ascending
+/// order of the target (KV-45, KV-56).
 final class ChunkOrder {
   private record Row(byte[] raw, WireKeyValue parsed) {}
 
   private ChunkOrder() {}
 
-  /// Whether the chunks must be read with their values.
+  /// Whether values must be read from the store, either to return them or to sort by them.
   static boolean needsValues(RangeQuery query) {
     return !query.keysOnly() || query.sort().target() == RangeQuery.SortTarget.VALUE;
   }
 
-  /// Returns the first `limit` of `kvs` in the query's order. Ties stay in key order.
+  /// Sorts `kvs` by the query's sort target, and returns the first `limit` key-values. Ties stay in
+  /// key order. If the target is `KEY`, returns `kvs` unchanged.
   static List<byte[]> sort(List<byte[]> kvs, RangeQuery query, long limit) {
     Comparator<WireKeyValue> order =
         switch (query.sort().target()) {

@@ -124,8 +124,9 @@ public final class KvOperations {
       this.headers = headers;
     }
 
-    /// The apply loop checks the permission of a write. Only a read-only transaction, which is not
-    /// proposed, is checked up front.
+    /// Returns the permission to check before the request runs. A write needs none at this point,
+    /// because the apply loop checks its permission. A read-only transaction never reaches the
+    /// apply loop, so its full permission is returned.
     @Override
     public final Permission upfrontPermission(Q request) {
       return route(request) == Route.PROPOSE ? Permission.NOTHING : permission(request);
@@ -210,7 +211,8 @@ public final class KvOperations {
     }
   }
 
-  /// A transaction is proposed to Raft unless it is read-only.
+  /// The `Txn` RPC. A read-only transaction is served like a range. Any other transaction is
+  /// proposed to Raft.
   public static final class Txn extends Write<TxnRequest> {
     private final ReplicatedState state;
     private final int maxTxnOps;
@@ -278,8 +280,8 @@ public final class KvOperations {
       return true;
     }
 
-    /// A read-only transaction is serializable if all its ranges are, or if it has none (KV-94,
-    /// KV-95).
+    /// Whether a read-only transaction is serializable. It is serializable if every range request
+    /// in both branches is serializable, or if both branches are empty (KV-94, KV-95).
     private static boolean isSerializable(TxnRequest request) {
       return isSerializable(request.getSuccessList()) && isSerializable(request.getFailureList());
     }
@@ -320,8 +322,8 @@ public final class KvOperations {
       return new Command.Compact(request.getRevision());
     }
 
-    /// Responds at once, or for a physical compaction after the old revisions are deleted and the
-    /// backend has committed.
+    /// Responds immediately, unless the request sets `physical`. In that case the response waits
+    /// until the old revisions are deleted and the backend has committed the deletion.
     @Override
     protected void respond(UnaryCall<CompactionRequest> call, ApplyResult.Compacted result) {
       if (!call.request().getPhysical()) {

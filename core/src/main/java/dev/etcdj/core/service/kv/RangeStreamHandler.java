@@ -21,8 +21,9 @@ import dev.etcdj.proto.status.RpcError;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// Serves one `RangeStream` call (KV-55..61). It reads a chunk only when the transport can send it,
-/// so chunks do not accumulate, and no read transaction stays open while the client is slow.
+/// Serves one `RangeStream` call, which returns a range as a series of chunks (KV-55..61). The
+/// handler reads a chunk from the store only when the transport's send queue has capacity. So
+/// chunks do not accumulate in memory, and no read transaction stays open while the client is slow.
 final class RangeStreamHandler implements StreamHandler<RangeRequest>, ReadCallback, Runnable {
   private static final long FIRST_CHUNK_KEYS = 10;
 
@@ -34,10 +35,11 @@ final class RangeStreamHandler implements StreamHandler<RangeRequest>, ReadCallb
   private AuthInfo principal = AuthInfo.NONE;
   private boolean queued;
 
-  /// Whether a chunk is being read, which another thread may do.
+  /// True while a chunk is being read from the store. The read may run on another thread.
   private boolean reading;
 
-  // The first chunk sets these: the revision to read, and the last chunk's header and count.
+  // The next four fields are set when the first chunk is sent. All later chunks are read at
+  // `revision`. `headerRevision` and `count` are sent with the last chunk.
   private boolean started;
   private long revision;
   private long headerRevision;
@@ -74,8 +76,8 @@ final class RangeStreamHandler implements StreamHandler<RangeRequest>, ReadCallb
     }
   }
 
-  /// Called on any thread when this member has applied the read index, or the entry that created
-  /// the caller's token.
+  /// Authorizes the caller and starts to send chunks. Called on any thread when this member has
+  /// applied the log up to the read index, or up to the entry that created the caller's token.
   @Override
   public void ready() {
     call.loop().execute(this::begin);
@@ -104,8 +106,9 @@ final class RangeStreamHandler implements StreamHandler<RangeRequest>, ReadCallb
     onReady();
   }
 
-  /// Queues the next chunk as a background task. A chunk sent from here would drain the send queue
-  /// and trigger this callback again, without ever yielding the event loop.
+  /// Queues [#run] as a low-priority task, to read and send the next chunk. If this method sent the
+  /// chunk itself, the transport would call it again as soon as the chunk was flushed, and the
+  /// other calls on the event loop would not get to run.
   @Override
   public void onReady() {
     if (!queued) {
@@ -114,8 +117,8 @@ final class RangeStreamHandler implements StreamHandler<RangeRequest>, ReadCallb
     }
   }
 
-  /// Reads the next chunk if the transport can take it. The permit chooses the thread for the read,
-  /// and then calls [#send] on the event loop.
+  /// Reads the next chunk if the transport's send queue has capacity. The call's permit chooses the
+  /// thread that reads the store, and then calls [#send] on the event loop.
   @Override
   public void run() {
     queued = false;
@@ -123,7 +126,8 @@ final class RangeStreamHandler implements StreamHandler<RangeRequest>, ReadCallb
     if (original == null || reading || nextKey.isEmpty() || call.hasEnded() || !call.isReady()) {
       return;
     }
-    // As in etcd, the chunk that reaches the limit sorts one more key than it returns (KV-48).
+    // If the range is not sorted by key, the chunk that reaches the request's limit reads one extra
+    // key. etcd also sorts limit + 1 keys, and then returns the first limit of them (KV-48).
     boolean sortsOneMore = !original.sort().isKeyOrder() && remainingKeys <= chunkKeys;
     RangeQuery chunk =
         chunk(original, sortsOneMore ? remainingKeys + 1 : Math.min(chunkKeys, remainingKeys));
@@ -154,7 +158,8 @@ final class RangeStreamHandler implements StreamHandler<RangeRequest>, ReadCallb
   private void sendChunk(RangeQuery original, RangeResult result) {
     if (!started) {
       started = true;
-      // All chunks read the requested revision, or else the one that is current now (KV-57).
+      // All chunks are read at one revision: the requested revision, or the store's revision at the
+      // first chunk if the request has none (KV-57).
       revision = original.revision() > 0 ? original.revision() : result.revision();
       headerRevision = result.revision();
       count = result.count();
@@ -164,7 +169,8 @@ final class RangeStreamHandler implements StreamHandler<RangeRequest>, ReadCallb
     remainingKeys -= kvs.size();
     boolean last = !more || remainingKeys == 0 || kvs.isEmpty();
     if (last) {
-      // The auth revision is checked once, at the end of the stream (KV-61).
+      // Fail if users or roles have changed since the caller was authorized. This is checked only
+      // before the last chunk (KV-61).
       Access.requireCurrentAuthRevision(principal, operation.state);
     }
     Replies.Range reply =
@@ -176,8 +182,8 @@ final class RangeStreamHandler implements StreamHandler<RangeRequest>, ReadCallb
       call.complete();
       return;
     }
-    // This continues in key order. etcd continues after the last key in sorted order, which repeats
-    // or skips keys.
+    // The next chunk starts after the greatest key of this chunk. etcd instead continues after the
+    // key that is last in the requested sort order, and so can repeat or skip keys.
     nextKey = KeyRanges.after(StoredKeyValue.key(result.kvs().getLast()));
     adjustChunkKeys(reply.serializedSize());
   }

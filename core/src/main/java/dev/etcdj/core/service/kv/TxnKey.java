@@ -6,12 +6,13 @@ import dev.etcdj.proto.etcdserverpb.TxnRequest;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// Finds the main key of a transaction.
+/// Chooses one key to represent a transaction, for example in admission control and request
+/// reports.
 public final class TxnKey {
   private TxnKey() {}
 
-  /// Returns the key of the first write, or else that of the first read or comparison. It is empty
-  /// if the transaction has none of them.
+  /// Returns the key of the transaction's first put or delete. Without one, returns the key of the
+  /// first range, or else of the first comparison. Returns an empty key for an empty transaction.
   public static ByteString of(TxnRequest txn) {
     ByteString key = firstKey(txn, true);
     if (key == null) {

@@ -48,7 +48,8 @@ final class Validation {
     }
   }
 
-  /// Requires a key, and rejects a value or a lease that the request also says to ignore (KV-65).
+  /// Requires a key. Rejects a request that has both a value and `ignore_value`, or both a lease
+  /// and `ignore_lease` (KV-65).
   static void put(PutRequest request) {
     requireKey(request.getKey());
     if (request.getIgnoreValue() && !request.getValue().isEmpty()) {
@@ -70,10 +71,12 @@ final class Validation {
     }
   }
 
-  /// Checks the number of operations, then each operation, then duplicate keys (KV-76..80).
+  /// Checks that the transaction does not have too many operations, that each operation is valid,
+  /// and that no key is written twice, in this order (KV-76..80).
   ///
-  /// @param maxOps the limit on operations at the top level. A nested transaction gets what its
-  ///     parent leaves unused
+  /// @param maxOps the maximum length of each of the transaction's three lists: compare, success
+  ///     and failure. The limit of a nested transaction is its parent's limit minus the length of
+  ///     the parent's longest list
   static void txn(TxnRequest request, int maxOps) {
     checkLevel(request, maxOps);
     if (request.getSuccessCount() > 0) {
@@ -111,9 +114,10 @@ final class Validation {
     }
   }
 
-  /// The keys that one branch puts and deletes, including those of nested transactions. The
-  /// constructor throws if a key is put twice, or both put and deleted (KV-76). Only one branch of
-  /// a nested transaction runs, so its two branches do not conflict with each other.
+  /// The keys that one branch (success or failure) of a transaction puts and deletes, including the
+  /// keys of nested transactions. The constructor throws if a key is put twice, or is both put and
+  /// deleted (KV-76). The two branches of a nested transaction may write the same key, because only
+  /// one of the two runs.
   private static final class Branch {
     private final Set<ByteString> puts = new HashSet<>();
     private final KeyRanges deletes = new KeyRanges();

@@ -18,23 +18,26 @@ import java.util.ArrayDeque;
 import java.util.List;
 import java.util.Queue;
 
-/// Serves one `LeaseKeepAlive` stream. It renews many leases concurrently, so that no lease expires
-/// while it waits for another lease's round trip to the leader. It sends responses and errors in
-/// request order (LEASE-40).
+/// Serves one `LeaseKeepAlive` stream. The handler renews many leases concurrently, so that no
+/// lease expires while its keepalive waits for another keepalive's round trip to the leader.
+/// Responses and errors are sent in request order (LEASE-40).
 ///
-/// A client counts the TTL from the arrival of the response, so the response states the remaining
-/// time. A renewal is repeated once if its response has waited half a second behind earlier ones,
-/// or if no time remains.
+/// A client counts the TTL from the arrival of the response. So a response contains the granted TTL
+/// minus the time that has passed since the renewal. The handler renews a lease a second time if
+/// the response has waited half a second for earlier responses, or if no time remains. If no time
+/// remains after the second renewal either, the stream fails with a timeout.
 ///
-/// The handler reads no further request while [#MAX_PENDING] are pending, while its permit has no
-/// memory for another, or while the client does not read.
+/// The handler stops reading requests while [#MAX_PENDING] keepalives are pending, while the call's
+/// permit has no memory for another keepalive, or while the transport's send queue is full.
 final class KeepAliveHandler implements StreamHandler<LeaseKeepAliveRequest> {
   static final int MAX_PENDING = 1_024;
 
-  /// The heap that one pending keepalive uses. The stream's first one is not counted.
+  /// The heap that one pending keepalive uses. The call's permit is charged this much for each
+  /// pending keepalive except the first.
   private static final int PENDING_BYTES = 384;
 
-  /// A stream with more pending keepalives has a backlog, which must not delay other streams.
+  /// A stream with more pending keepalives than this has a backlog. Its keepalives then go to the
+  /// leader through a separate queue, so that they do not delay the keepalives of other streams.
   private static final int BACKLOG_THRESHOLD = 16;
 
   private static final long STALE_AFTER_NANOS = 500_000_000L;
@@ -47,7 +50,8 @@ final class KeepAliveHandler implements StreamHandler<LeaseKeepAliveRequest> {
   private int acquiredBytes;
   private boolean requested;
 
-  /// Whether the client has closed its side or a keepalive has failed.
+  /// True after the client has half-closed the stream, or a keepalive has failed. The handler then
+  /// accepts no more requests, and only finishes the pending keepalives.
   private boolean draining;
 
   KeepAliveHandler(LeaseOperations.KeepAlive operation, StreamCall call, Access access) {
@@ -94,7 +98,8 @@ final class KeepAliveHandler implements StreamHandler<LeaseKeepAliveRequest> {
     call.request(1);
   }
 
-  /// Sends the outcomes in request order, up to the first keepalive that is still waiting.
+  /// Sends the responses in request order, and stops at the first keepalive that has no result yet.
+  /// Then releases unused memory, and either completes the call or asks for the next request.
   private void respond() {
     while (!call.hasEnded() && !pending.isEmpty() && sendFirst()) {}
     if (call.hasEnded()) {
@@ -112,12 +117,16 @@ final class KeepAliveHandler implements StreamHandler<LeaseKeepAliveRequest> {
     }
   }
 
-  /// @return false if the first keepalive has to wait
+  /// Sends the response to the oldest pending keepalive, or ends the call with that keepalive's
+  /// error.
+  ///
+  /// @return false if the oldest keepalive has no result yet, or has to be renewed again
   private boolean sendFirst() {
     Pending first = pending.element();
     long now = operation.timers.nanoTime();
     if (first.isStale(now)) {
-      // The later renewals have waited too, and can share the round trip of this one.
+      // Renew all stale keepalives together, not only the first, so that they can share one round
+      // trip to the leader.
       List<Pending> stale = pending.stream().filter(each -> each.isStale(now)).toList();
       stale.forEach(Pending::discardRenewal);
       call.loop().enqueue(() -> stale.forEach(Pending::renew));
@@ -136,7 +145,7 @@ final class KeepAliveHandler implements StreamHandler<LeaseKeepAliveRequest> {
     return true;
   }
 
-  /// Rounds to the nearest second.
+  /// Returns the remaining TTL of the renewed lease, rounded to the nearest second.
   private static long secondsLeft(Renewal renewal, long now) {
     return renewal.ttlSeconds() - Math.round((now - renewal.sinceNanos()) / 1e9);
   }
@@ -151,8 +160,8 @@ final class KeepAliveHandler implements StreamHandler<LeaseKeepAliveRequest> {
     record Failed(EtcdException error) implements State {}
   }
 
-  /// A keepalive whose response has not been sent. Its callbacks are called on any thread, and
-  /// continue on the event loop.
+  /// A keepalive whose response has not been sent. Any thread may call the callback methods of this
+  /// class, which pass their work to the call's event loop.
   private final class Pending implements ReadCallback {
     private final LeaseKeepAliveRequest request;
     private byte[] header = {};
@@ -174,8 +183,9 @@ final class KeepAliveHandler implements StreamHandler<LeaseKeepAliveRequest> {
       }
     }
 
-    /// Authorizes the request. Unlike [Access#passesAuthorization], it does not end the call at
-    /// once, because the error must follow the responses to earlier requests.
+    /// Returns whether the caller may renew the lease. Also returns false while authentication has
+    /// to wait. Unlike [Access#passesAuthorization], this method does not end the call immediately
+    /// on an error, because the error must be sent after the responses to earlier requests.
     private boolean isPermitted() {
       EtcdException refusal;
       try {
@@ -193,7 +203,8 @@ final class KeepAliveHandler implements StreamHandler<LeaseKeepAliveRequest> {
       return refusal == null;
     }
 
-    /// Tries again, because the entry that created the caller's token has been applied.
+    /// Starts the renewal again after authentication had to wait. Called when this member has
+    /// applied the log entry that created the caller's token.
     @Override
     public void ready() {
       call.loop().execute(this::renew);
@@ -225,7 +236,8 @@ final class KeepAliveHandler implements StreamHandler<LeaseKeepAliveRequest> {
     }
 
     boolean isStale(long now) {
-      // A slow round trip alone does not make it stale, because a repeat would be just as slow.
+      // The wait is measured from the arrival of the result, so it excludes the round trip to the
+      // leader. If that round trip was slow, a second renewal would be just as slow.
       return state instanceof State.Renewed(Renewal renewal)
           && !repeated
           && (now - completedNanos >= STALE_AFTER_NANOS || secondsLeft(renewal, now) < 1);

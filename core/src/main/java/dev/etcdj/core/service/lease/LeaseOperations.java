@@ -80,7 +80,8 @@ public final class LeaseOperations {
     @Override
     protected byte[] body(UnaryCall<LeaseGrantRequest> call) {
       LeaseGrantRequest request = call.request();
-      // A request ID with its top bit cleared is positive and unique in the cluster (LEASE-11).
+      // If the client chose no lease ID, use a new request ID, which is unique in the cluster.
+      // Clearing the top bit makes the ID positive (LEASE-11).
       long id = request.getID() != 0 ? request.getID() : ids.next() & Long.MAX_VALUE;
       return LeaseGrants.decide(id, request.getTTL(), state.leases().minTtlSeconds()).toByteArray();
     }
@@ -116,7 +117,8 @@ public final class LeaseOperations {
           List.of(Permission.ANY_USER, new Permission.WriteLease(request.getID())));
     }
 
-    /// The apply loop checks the permission for the lease's keys.
+    /// Before the revoke is proposed, the caller only has to be authenticated. The apply loop
+    /// checks the write permission for the keys that are attached to the lease.
     @Override
     public Permission upfrontPermission(LeaseRevokeRequest request) {
       return Permission.ANY_USER;
@@ -129,7 +131,8 @@ public final class LeaseOperations {
     }
   }
 
-  /// Queries the leader, because only the leader knows when a lease expires.
+  /// The `LeaseTimeToLive` RPC. It queries the leader, because only the leader knows when a lease
+  /// expires.
   public static final class TimeToLive extends UnaryOperation<LeaseTimeToLiveRequest> {
     /// An unknown lease gets a successful response with a TTL of -1 (LEASE-63).
     private static final Lessor.TimeToLive NOT_FOUND =
@@ -183,9 +186,10 @@ public final class LeaseOperations {
       }
     }
 
-    /// Checks the permission again before it responds, because keys may have been attached and
-    /// users may have changed during the query (LEASE-60). If the request does not ask for the
-    /// keys, a stale auth revision is accepted.
+    /// Checks the caller's permission again, and then responds. The second check is needed because
+    /// keys may have been attached to the lease, and users or roles may have changed, while the
+    /// leader was queried (LEASE-60). An outdated auth revision is an error only if the request
+    /// asks for the lease's keys.
     private void respond(
         UnaryCall<LeaseTimeToLiveRequest> call, AuthInfo principal, Lessor.TimeToLive found) {
       EtcdException refusal =
@@ -208,8 +212,8 @@ public final class LeaseOperations {
     }
   }
 
-  /// Presents the keys of a response to the permission check, even if the lease's keys have changed
-  /// since.
+  /// Makes the permission check use the keys that the response will contain. The keys that are
+  /// currently attached to the lease may be different.
   private record FoundKeys(List<ByteString> found) implements LeaseKeys {
     @Override
     public List<ByteString> keys(long lease) {
