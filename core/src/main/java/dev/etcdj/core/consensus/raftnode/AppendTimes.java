@@ -3,9 +3,8 @@ package dev.etcdj.core.consensus.raftnode;
 import dev.etcdj.core.statemachine.apply.EntryTimes;
 import dev.etcdj.proto.check.OwnedBy;
 
-/// Records when recent appends were submitted to the WAL writer and when they became durable. It
-/// keeps the last 256 appends, which is more than are ever in flight. The times of older appends
-/// are not kept.
+/// Records when recent WAL appends were submitted to the WAL writer and when they became durable.
+/// It remembers only the last 256 appends, which is more than are ever in flight.
 @OwnedBy("raft-loop")
 final class AppendTimes {
   private static final int SLOTS = 256;
@@ -31,8 +30,13 @@ final class AppendTimes {
     }
   }
 
-  /// Returns the times of the entry at `index`, which has just been committed. A follower may learn
-  /// of the commit before the entry is durable on its own disk.
+  /// Returns when the entry at `index` was submitted to the WAL writer, became durable and was
+  /// committed, or [EntryTimes#UNKNOWN] if its append was not recorded. Call it when the entry is
+  /// passed to the apply loop.
+  ///
+  /// @param nanos the current time, which is reported as the commit time. It is also reported as
+  ///     the time of durability if the entry is not durable on this member yet, as can happen on a
+  ///     follower.
   EntryTimes committed(long index, long nanos) {
     int slot = slotOf(index);
     return slot < 0
@@ -40,7 +44,8 @@ final class AppendTimes {
         : new EntryTimes(appended[slot], durable[slot] == 0 ? nanos : durable[slot], nanos);
   }
 
-  /// Returns the slot of the append that contains `index`, or -1.
+  /// Returns the array position of the oldest remembered append that reaches the log index `index`,
+  /// or -1 if the newest append ends before that index.
   private int slotOf(long index) {
     int found = -1;
     for (int back = 0; back < SLOTS; back++) {

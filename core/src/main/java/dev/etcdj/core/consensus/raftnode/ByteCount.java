@@ -2,7 +2,7 @@ package dev.etcdj.core.consensus.raftnode;
 
 import java.util.concurrent.atomic.AtomicLong;
 
-/// Counts the bytes in a queue and limits them. Thread-safe.
+/// Counts the total size of the items in a queue, and enforces a limit on that size. Thread-safe.
 public final class ByteCount {
   private final long limit;
   private final AtomicLong held = new AtomicLong();
@@ -11,7 +11,8 @@ public final class ByteCount {
     this.limit = limit;
   }
 
-  /// Adds `bytes` if the total stays within the limit. If the count is 0, it accepts any size.
+  /// Adds `bytes` to the total and returns true, unless the total would exceed the limit. If the
+  /// total is 0, any size is accepted, so that an item larger than the limit can still be queued.
   public boolean tryAcquire(long bytes) {
     long total = held.addAndGet(bytes);
     if (total <= limit || total == bytes) {

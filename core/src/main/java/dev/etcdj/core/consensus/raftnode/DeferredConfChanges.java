@@ -10,13 +10,14 @@ import java.util.List;
 import java.util.Queue;
 import org.jspecify.annotations.Nullable;
 
-/// Defers membership changes that reach the leader before the previous change is applied. Raft
-/// would replace them with empty entries (RAFT-90), and their callers would wait until they time
-/// out.
+/// Defers the membership changes that reach the leader before the previous change has been applied.
+/// Raft would replace such a change with an empty entry (RAFT-90), and the caller would wait until
+/// it times out.
 ///
-/// If the previous change is not even committed, the new one is refused instead (CLUS-62). The
-/// check that the new change preserves the quorum cannot have included the previous one, and the
-/// two together may break the quorum.
+/// If the previous change has not even been committed, the new change is refused instead (CLUS-62).
+/// Each change is checked before it is proposed, to ensure that the cluster keeps a quorum. That
+/// check cannot have taken an uncommitted change into account, so the two changes together could
+/// leave the cluster without a quorum.
 @OwnedBy("raft-loop")
 final class DeferredConfChanges {
   /// The maximum number of deferred changes. Further changes are refused.
@@ -29,7 +30,9 @@ final class DeferredConfChanges {
     this.node = node;
   }
 
-  /// Defers or drops `input` if it is a membership change that Raft cannot accept yet.
+  /// If `input` is a membership change that Raft cannot accept yet, defers it and returns true. The
+  /// change is dropped instead if the previous change is uncommitted or too many changes are
+  /// deferred.
   ///
   /// @return false if the caller should propose `input` immediately
   boolean deferOrDrop(Input.FromClient input) {
@@ -52,7 +55,8 @@ final class DeferredConfChanges {
     };
   }
 
-  /// Returns whether a forwarded proposal contains a membership change that must wait.
+  /// Returns whether a proposal that a peer has forwarded contains a membership change that must
+  /// wait until the previous change has been applied.
   boolean mustDefer(Message.Propose forwarded) {
     return !node.takesConfChange() && containsConfChange(forwarded.entries());
   }
@@ -66,8 +70,9 @@ final class DeferredConfChanges {
     return false;
   }
 
-  /// Removes and returns the next change that Raft can accept, or returns null. It drops all
-  /// deferred changes if the log has an uncommitted change.
+  /// Removes and returns the oldest deferred change if Raft can accept it now, and otherwise
+  /// returns null. If the log has an uncommitted membership change, all deferred changes are
+  /// dropped, because they were not checked against that change.
   Input.@Nullable FromClient poll() {
     while (!deferred.isEmpty() && node.hasUncommittedConfChange()) {
       deferred.remove().listener().dropped();
@@ -75,7 +80,7 @@ final class DeferredConfChanges {
     return deferred.isEmpty() || !node.takesConfChange() ? null : deferred.remove();
   }
 
-  /// Returns whether any deferred change waits for an entry to be applied.
+  /// Returns whether any change is deferred until the previous change has been applied.
   boolean isWaiting() {
     return !deferred.isEmpty();
   }

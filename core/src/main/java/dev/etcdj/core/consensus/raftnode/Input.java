@@ -9,7 +9,8 @@ import java.util.concurrent.CompletableFuture;
 
 /// An input to the Raft loop.
 sealed interface Input {
-  /// A proposal from a client. It stays in its queue while no leader is known (RAFT-142).
+  /// A proposal that this member has made or that a peer has forwarded. It waits in the
+  /// [ProposalQueue] until Raft can accept it, for example until a leader is known (RAFT-142).
   sealed interface FromClient extends Input {
     ProposalListener listener();
   }
@@ -18,8 +19,8 @@ sealed interface Input {
 
   record ConfProposal(ConfChange change, ProposalListener listener) implements FromClient {}
 
-  /// A proposal that another member has forwarded and that must wait, such as during a leader
-  /// transfer.
+  /// A proposal that another member has forwarded and that Raft cannot accept yet, for example
+  /// because a leader transfer is in progress.
   record Forwarded(Message.Propose message) implements FromClient {
     @Override
     public ProposalListener listener() {
@@ -33,46 +34,48 @@ sealed interface Input {
 
   record Unreachable(long id) implements Input {}
 
-  /// The process of a member has exited.
+  /// Reports that the process of member `id` has probably exited.
   record Gone(long id) implements Input {}
 
   record SnapshotReport(long id, boolean failed) implements Input {}
 
   record Transfer(long to) implements Input {}
 
-  /// Requests a leader transfer and its outcome.
+  /// Requests a leader transfer.
   ///
-  /// @param to the transferee, or 0 to choose the best follower
+  /// @param to the transferee, or 0 for the follower that can take over soonest
+  /// @param outcome completes with true if another member is the leader afterwards
   record TransferLeadership(long to, TransferReason reason, CompletableFuture<Boolean> outcome)
       implements Input {}
 
   /// Requests the match index of each member.
   record MatchIndexesRequest(CompletableFuture<Map<Long, Long>> result) implements Input {}
 
-  /// Shortens the first election timeout by this many ticks.
+  /// Advances Raft's election timer by `ticks`, so that the first election begins sooner.
   record AdvanceTicks(int ticks) implements Input {}
 
-  /// Starts an election without waiting for the election timeout.
+  /// Requests an election without waiting for the election timeout.
   record Campaign() implements Input {}
 
-  /// The WAL writer has finished `work`.
+  /// Reports that the WAL writer has processed the append `work`.
   ///
-  /// @param durable whether the work required an fsync, which has then completed
+  /// @param durable true if the append needed an fsync, and is therefore durable
   record Written(Message.StorageAppend work, boolean durable) implements Input {}
 
-  /// The apply loop has finished `work`.
+  /// Reports that the apply loop has applied the entries of `work`.
   record Applied(Message.StorageApply work) implements Input {}
 
-  /// A read of entries from the WAL has finished.
+  /// Reports that an asynchronous read of entries from the WAL has finished.
   record EntriesLoaded() implements Input {}
 
   /// Applies a committed configuration change to Raft.
   record ChangeConfiguration(ConfChange change, CompletableFuture<ConfState> result)
       implements Input {}
 
-  /// The store is durable up to the checkpoint, so the log may be compacted.
+  /// Reports that the store is durable up to the entry `checkpoint`, so older WAL segments may be
+  /// released.
   record Checkpointed(Checkpoint checkpoint) implements Input {}
 
-  /// The requested checkpoint has failed.
+  /// Reports that an attempt to make the store durable ([Checkpointer]) has failed.
   record CheckpointFailed() implements Input {}
 }

@@ -4,8 +4,8 @@ import java.util.Optional;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Logs leader changes and leader transfers. It uses etcd's wording, because operators search logs
-/// for it.
+/// Logs leader changes and leader transfers. The messages use etcd's wording, because operators
+/// search their logs for that wording.
 public final class LeadershipLogger {
   private static final Logger LOG = LoggerFactory.getLogger(LeadershipLogger.class);
 
@@ -45,7 +45,7 @@ public final class LeadershipLogger {
         .log("leadership transfer finished");
   }
 
-  /// Logs that another member has become leader through this member's transfer.
+  /// Logs that this member has transferred leadership to another member, and why.
   public static void leadershipTransferred(RaftView now, TransferReason reason) {
     (reason.kind() == TransferReason.Kind.DISK ? LOG.atWarn() : LOG.atInfo())
         .addKeyValue("transferee-id", hex(now.leader()))
@@ -59,7 +59,8 @@ public final class LeadershipLogger {
             });
   }
 
-  /// Logs a transfer that has blocked writes for an election timeout without finishing.
+  /// Logs that a leader transfer did not finish within an election timeout. Writes were blocked
+  /// during that time.
   static void transferTimedOut(long transferee, TransferReason reason) {
     LOG.atInfo()
         .addKeyValue("transferee-id", hex(transferee))

@@ -15,12 +15,14 @@ import org.jspecify.annotations.Nullable;
 /// reports the outcome. One transfer runs at a time. A request that arrives during a transfer gets
 /// the outcome of that transfer.
 ///
-/// Every transfer is reported to [RaftEvents]. This includes one that a client or another member
-/// requested from Raft directly, and one whose election takes longer than the caller waits.
+/// Every successful transfer is reported to [RaftEvents], even if it was requested from Raft
+/// directly instead of through [#begin], and even if the election ends after the caller's request
+/// has timed out.
 @OwnedBy("raft-loop")
 final class LeadershipTransfer {
-  /// If this member steps down within this many election timeouts after it sent `TimeoutNow`, that
-  /// counts as a transfer. The transferee requests votes only after an fsync, which may be slow.
+  /// If this member steps down within this many election timeouts after it sent `TimeoutNow`, the
+  /// step-down is attributed to the transfer. The period is long because the transferee requests
+  /// votes only after an fsync, which may be slow.
   private static final int MAX_STEP_DOWN_TIMEOUTS = 3;
 
   private static final CompletableFuture<Void> COMPLETED = CompletableFuture.completedFuture(null);
@@ -35,13 +37,14 @@ final class LeadershipTransfer {
   private TransferReason reason = TransferReason.REQUESTED;
   private @Nullable SentTimeoutNow timeoutNow;
 
-  /// A `TimeoutNow` that this member has sent.
+  /// A `TimeoutNow` message that this member has sent to make the transferee start an election.
   private static final class SentTimeoutNow {
     final Message.TimeoutNow message;
     final TransferReason reason;
     int ticks;
 
-    /// The future that [RaftEvents#steppedDownFor] returned; null while this member is the leader.
+    /// Completes when this member has finished sending the remaining lease times to the transferee
+    /// ([RaftEvents#steppedDownFor]). It is null until this member has stepped down.
     @Nullable CompletableFuture<Void> steppedDown;
 
     SentTimeoutNow(Message.TimeoutNow message, TransferReason reason) {
@@ -50,7 +53,7 @@ final class LeadershipTransfer {
     }
   }
 
-  /// @param electionTicks how long a transfer may take
+  /// @param electionTicks the election timeout, after which a transfer counts as failed
   LeadershipTransfer(RawNode node, PeerTransport peers, RaftEvents events, int electionTicks) {
     this.node = node;
     this.peers = peers;
@@ -58,10 +61,16 @@ final class LeadershipTransfer {
     this.electionTicks = electionTicks;
   }
 
-  /// Starts a transfer, unless this member is not the leader or no follower can take over.
+  /// Starts a leader transfer, except in these cases:
   ///
-  /// @param to the transferee, or 0 to choose the best follower
-  /// @param result completes with whether another member is the leader
+  /// - A transfer is already running. `result` then gets the outcome of that transfer, even if its
+  ///   transferee is not `to`.
+  /// - This member is not the leader. `result` is then true if another leader is known.
+  /// - `to` is 0 and no other voter is connected. `result` is then false.
+  ///
+  /// @param to the transferee, or 0 for the follower that can take over soonest
+  /// @param result completes with true when another member is the leader, or with false if the
+  ///     transfer takes longer than an election timeout
   void begin(long to, TransferReason cause, CompletableFuture<Boolean> result) {
     CompletableFuture<Boolean> running = outcome;
     if (running != null) {
@@ -84,10 +93,14 @@ final class LeadershipTransfer {
     node.transferLeader(target);
   }
 
-  /// Returns the connected voter that can take over soonest, or 0 if none is connected. The
-  /// criteria are, in order: it can serve requests, it has responded recently, it is nearly caught
-  /// up and not a tie-breaker, it has the longest log, and it has the oldest connection. The last
-  /// one is etcd's criterion (MAINT-80).
+  /// Returns the connected voter that can take over soonest, or 0 if no other voter is connected.
+  /// In order of importance, it prefers a voter that:
+  ///
+  /// 1. can serve requests;
+  /// 2. has responded recently;
+  /// 3. is nearly caught up and has a leader priority above 0;
+  /// 4. has the highest match index;
+  /// 5. has been connected the longest, which is etcd's only criterion (MAINT-80).
   private long chooseTransferee(Status status) {
     return status.progress().entrySet().stream()
         .filter(follower -> follower.getKey() != status.id())
@@ -105,7 +118,8 @@ final class LeadershipTransfer {
         .orElse(0L);
   }
 
-  /// Records any `TimeoutNow` among the messages that Raft sends during a transfer.
+  /// Looks for a `TimeoutNow` among Raft's outgoing `messages` and remembers it, so that a later
+  /// step-down can be attributed to the transfer.
   void sending(List<Message> messages) {
     for (Message message : messages) {
       if (message instanceof Message.TimeoutNow sent) {
@@ -115,8 +129,9 @@ final class LeadershipTransfer {
     }
   }
 
-  /// Detects that this member has stepped down for a transfer. Call it before [RaftEvents#changed]
-  /// reports a new leader, role or term.
+  /// Calls [RaftEvents#steppedDownFor] if the new Raft state `view` shows that this member has
+  /// stepped down after sending `TimeoutNow`. Call it before [RaftEvents#changed] reports the new
+  /// leader, role or term.
   void beforeViewChange(RaftView view) {
     SentTimeoutNow pending = timeoutNow;
     if (pending != null
@@ -126,7 +141,8 @@ final class LeadershipTransfer {
     }
   }
 
-  /// Completes the transfer if another member is the leader. Call it after [RaftEvents#changed].
+  /// Reports the transfer as successful if the new Raft state `view` shows that another member is
+  /// the leader. Call it after [RaftEvents#changed].
   void afterViewChange(RaftView view) {
     if (!view.hasLeader()) {
       return;
@@ -143,13 +159,14 @@ final class LeadershipTransfer {
     CompletableFuture<Boolean> running = outcome;
     if (running != null && !view.isLeader()) {
       outcome = null;
-      // The outcome waits for the data sent to the new leader, because a member that is shutting
-      // down exits as soon as it has the outcome.
+      // Report success only after the remaining lease times have been sent to the new leader,
+      // because a member that is shutting down exits as soon as it learns the outcome.
       var _ = sent.thenRun(() -> running.complete(true));
     }
   }
 
-  /// Times out the transfer. Call it after each tick of Raft.
+  /// Fails the running transfer if it has taken an election timeout, and forgets an old
+  /// `TimeoutNow` that caused no step-down. Call it after each tick of Raft.
   void tick() {
     SentTimeoutNow pending = timeoutNow;
     if (pending != null

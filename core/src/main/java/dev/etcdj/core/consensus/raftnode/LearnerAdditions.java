@@ -9,10 +9,10 @@ import java.util.List;
 
 /// Finds the log entries that etcd or an older release of etcd-j must not replay (ADR 38).
 ///
-/// An entry that adds a learner carries the learner limit to check when it is applied. etcd and
-/// releases before 0.5.0 ignore that field and use their own `--max-learners`. They could therefore
-/// refuse an addition that the other members have applied, or apply one that the others have
-/// refused.
+/// An entry that adds a learner carries the maximum number of learners, which each member checks
+/// when it applies the entry. etcd, and etcd-j before 0.5.0, ignore that field and check their own
+/// `--max-learners` instead. They could therefore refuse a learner that the other members have
+/// added, or add a learner that the other members have refused.
 final class LearnerAdditions {
   /// The default of `--max-learners` in etcd and in every release of etcd-j.
   private static final int DEFAULT_LIMIT = 1;
@@ -21,7 +21,8 @@ final class LearnerAdditions {
 
   private LearnerAdditions() {}
 
-  /// Returns the index of the last entry that adds a learner with a non-default limit, or 0.
+  /// Returns the index of the last entry that adds a learner and carries a maximum number of
+  /// learners other than the default. Returns 0 if there is no such entry.
   static long lastWithCustomLimit(List<Entry> entries) {
     for (int i = entries.size() - 1; i >= 0; i--) {
       if (hasCustomLimit(entries.get(i))) {

@@ -15,53 +15,64 @@ import java.util.function.LongSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Decides how long an entry stays in memory, in the log that followers can catch up from, and in
-/// the WAL.
+/// Decides how long an entry is kept in each of three places:
 ///
-/// - **Memory.** An entry is evicted once it is applied and has been sent to the followers that
-///   keep up.
-/// - **The log** keeps `catchupEntries` applied entries (RAFT-150). It keeps more for the receiver
-///   of a snapshot until it has caught up (RAFT-153), and for any follower if the store is large.
-/// - **The WAL.** Every `snapshotCount` entries the store is made durable (a [Checkpoint]), a
-///   snapshot record is written, and the segments before it are released (RAFT-151). A leader
-///   retains those that a follower needs.
+/// - **In memory.** An entry is evicted once it has been applied and has been sent to the followers
+///   that are not lagging. If memory is short, it is evicted as soon as it has been applied.
+/// - **In the Raft log**, from which followers catch up without a snapshot. The log keeps the last
+///   `catchupEntries` applied entries (RAFT-150). It keeps older entries for a follower that was
+///   sent a snapshot, until that follower has caught up (RAFT-153), and for any follower if the
+///   store is large.
+/// - **In the WAL.** Every `snapshotCount` entries, the store is made durable (a [Checkpoint]), a
+///   snapshot record is written to the WAL, and the older segments are released for deletion
+///   (RAFT-151). A leader retains the released segments that a follower still needs.
 ///
-/// An entry that [LearnerAdditions] finds must not be replayed once it is applied. A follower that
+/// Some entries that add a learner are a special case, because etcd and older releases of etcd-j
+/// could apply them with a different result ([LearnerAdditions]). Once such an entry is applied, it
+/// must not be replayed. The log is therefore compacted up to the entry, so that a follower that
 /// lacks it gets a snapshot. A checkpoint is also made immediately, so that any server that starts
-/// from this WAL begins after that entry.
+/// from this WAL begins after the entry.
 ///
-/// Invariant: the index of a snapshot record or of a released entry never exceeds the index that
-/// the store has durably committed.
+/// Invariant: the index of a snapshot record, or of an entry in a released segment, never exceeds
+/// the index up to which the store is durable.
 @OwnedBy("raft-loop")
 public final class LogCompactor {
   private static final Logger LOG = LoggerFactory.getLogger(LogCompactor.class);
 
-  /// For a store of at least this size, sending a snapshot costs more than sending any number of
-  /// entries. Retained segments may use this much disk, or twice the store's size if that is more.
+  /// The size from which a store counts as large. Sending a snapshot of a large store is assumed to
+  /// cost more than sending any number of entries, so the log keeps all entries that followers
+  /// need. This value also limits the disk space of the WAL segments that are retained for
+  /// followers, unless twice the store's size is more.
   static final long LARGE_STORE_BYTES = 1L << 30;
 
-  /// The maximum size of the in-memory log while it keeps applied entries that have not been sent.
-  /// A distant follower's in-flight window is often full for a moment, and without these entries
-  /// each of its responses would start a WAL read.
+  /// Up to this size, the in-memory log keeps applied entries that have not been sent to a follower
+  /// yet. A distant follower often has the maximum number of appends in flight, so its next entries
+  /// wait for a moment. If they were evicted, each response from that follower would start a WAL
+  /// read.
   private static final long MAX_UNSENT_BYTES = 4 << 20;
 
-  /// The log keeps entries for the receiver of a snapshot until the receiver has been nearly caught
-  /// up or inactive for this long (LIM-31). The delay is needed because the receiver acknowledges
-  /// the snapshot before installing it, and falls behind again during the installation.
+  /// After a follower was sent a snapshot, the log keeps the entries that the follower needs. It
+  /// stops doing so when the follower has been nearly caught up, or inactive, for this long
+  /// (LIM-31). The delay is needed because a follower acknowledges a snapshot before installing it,
+  /// and falls behind again during the installation.
   private static final long RECEIVER_RETENTION_NANOS = 30_000_000_000L;
 
-  /// @param index a log index that the snapshot covers
+  /// A follower that was recently sent a snapshot.
+  ///
+  /// @param index a lower bound for the index of the snapshot
+  /// @param keptUntilNanos the time until which the log keeps entries for this follower
   private record Receiver(long index, long keptUntilNanos) {}
 
   /// Limits how much of the log is kept.
   ///
-  /// @param snapshotCount the number of applied entries between two checkpoints
-  /// @param checkpointBytes the bytes of applied entries that also trigger a checkpoint
-  /// @param catchupEntries the number of applied entries that a follower can get instead of a
-  ///     snapshot
+  /// @param snapshotCount the number of applied entries after which the store is made durable and a
+  ///     snapshot record is written (a checkpoint)
+  /// @param checkpointBytes the total size of applied entries that triggers a checkpoint earlier
+  /// @param catchupEntries the number of applied entries that the log keeps, so that a lagging
+  ///     follower can catch up without a snapshot
   /// @param compactionInterval the number of applied entries between two log compactions (LIM-30)
-  /// @param memoryBytes the base of the memory limit: unapplied entries may use 3 times this value
-  ///     on a leader, and 1.5 times on a follower
+  /// @param memoryBytes determines the size limit of the in-memory log, which is 3 times this value
+  ///     for new proposals, and 1.5 times for the appends that a follower receives
   public record Limits(
       long snapshotCount,
       long checkpointBytes,
@@ -72,8 +83,8 @@ public final class LogCompactor {
   /// The operations that the compactor needs from the store and the WAL writer.
   ///
   /// @param storeBytes returns the number of bytes that the store uses
-  /// @param release releases the segments that hold only entries up to an index
-  /// @param retain keeps released segments on disk for followers
+  /// @param release lets the WAL delete the segments that hold only entries up to the given index
+  /// @param retain tells the WAL which released segments to keep on disk for followers
   public record Storage(
       Checkpointer checkpointer,
       LongSupplier storeBytes,
@@ -90,7 +101,8 @@ public final class LogCompactor {
 
   private Consumer<Input> raftLoop = _ -> {};
 
-  /// The index of the last applied entry that must not be replayed, or 0 if there is none.
+  /// The index of the last applied entry that etcd or an older release of etcd-j must not replay
+  /// ([LearnerAdditions]), or 0 if there is none.
   private long lastUnreplayable;
 
   private long lastCheckpoint;
@@ -102,7 +114,8 @@ public final class LogCompactor {
   private long lastCompaction;
   private Retention retention = Retention.NONE;
 
-  /// @param appliedChanges the applied configuration changes after the newest snapshot record
+  /// @param appliedChanges the configuration change entries that follow the WAL's newest snapshot
+  ///     record and that the store has already applied
   public LogCompactor(
       RawNode node, WalLog log, Storage storage, Limits limits, List<Entry> appliedChanges) {
     this.node = node;
@@ -121,8 +134,9 @@ public final class LogCompactor {
     log.connect(() -> raftLoop.accept(new Input.EntriesLoaded()), () -> node.status().confState());
   }
 
-  /// Frees memory, and starts a checkpoint or a compaction if one is due. Call it when `entries`
-  /// and all earlier entries have been applied. The list must not be empty.
+  /// Evicts applied entries from memory, and starts a checkpoint or a log compaction if either is
+  /// due. Call it when `entries` and all earlier entries have been applied. `entries` must not be
+  /// empty.
   void applied(List<Entry> entries) {
     long index = entries.getLast().index();
     log.appliedTo(index);
@@ -135,7 +149,8 @@ public final class LogCompactor {
         || lastCheckpoint < lastUnreplayable) {
       beginCheckpoint(index);
     }
-    // As in etcd, a small --snapshot-count also makes followers need a snapshot sooner.
+    // As in etcd, a small --snapshot-count also makes the log be compacted more often, so a lagging
+    // follower needs a snapshot sooner.
     if (index - lastCompaction > Math.min(limits.compactionInterval, limits.snapshotCount)) {
       lastCompaction = index;
       log.compact(
@@ -165,8 +180,11 @@ public final class LogCompactor {
     receivers.values().removeIf(receiver -> nowNanos - receiver.keptUntilNanos >= 0);
   }
 
-  /// Evicts applied entries from memory. Below the size limit, it evicts nothing during a WAL read.
-  /// That read ends at the first entry in memory, so the follower finds the later entries there.
+  /// Evicts applied entries from memory. If the in-memory log is above its size limit for unsent
+  /// entries, all applied entries are evicted. Otherwise the entries that have yet to be sent to a
+  /// follower stay, and nothing is evicted while a WAL read is pending. A WAL read stops at the
+  /// first entry that is in memory, so evicting that entry would force the follower to wait for
+  /// another read.
   private void freeMemory() {
     MemoryLog memory = log.memory();
     if (memory.bytes() > Math.min(MAX_UNSENT_BYTES, limits.memoryBytes)) {
@@ -176,12 +194,15 @@ public final class LogCompactor {
     }
   }
 
-  /// Compacts the log up to the last entry that must not be replayed. The first entry is always
-  /// compacted, so a new member always starts from a snapshot.
+  /// Compacts the log up to `lastUnreplayable`, so that a follower that lacks that entry gets a
+  /// snapshot instead of replaying it.
   ///
-  /// The log keeps entries for a follower that is receiving entries or a snapshot. That is safe,
-  /// because the proposer has checked which server version the follower runs. Otherwise, a script
-  /// that repeats a refused addition would restart the follower's catch-up forever.
+  /// The compaction stops earlier if a follower that is currently receiving entries or a snapshot
+  /// still needs the entries. That is safe, because the member that proposed the entry has checked
+  /// the follower's server version. Without this exception, a script that keeps retrying a refused
+  /// learner addition would cause a compaction each time, and the follower would never catch up.
+  ///
+  /// Entry 1 is compacted even then, so that a new member always starts from a snapshot.
   private void compactUnreplayable() {
     if (lastUnreplayable < log.firstIndex()) {
       return;
@@ -236,8 +257,8 @@ public final class LogCompactor {
         });
   }
 
-  /// Handles a failed checkpoint. No segment was released, and a later applied entry triggers a
-  /// retry.
+  /// Handles a failure to make the store durable. No WAL segment has been released, and [#applied]
+  /// starts another checkpoint after later entries have been applied.
   void checkpointFailed() {
     checkpointing = false;
   }
@@ -251,8 +272,9 @@ public final class LogCompactor {
     receivers.remove(to);
   }
 
-  /// Tells the WAL which released segments to keep. It repeats the request at each tick, because
-  /// the WAL then checks the free disk space again.
+  /// Tells the WAL which released segments to keep for lagging followers. While any are needed, the
+  /// request is repeated at each tick even if it has not changed, because each request makes the
+  /// WAL check the free disk space again.
   private void retainSegments(Map<Long, ProgressView> progress) {
     long needed = firstNeededIndex(progress);
     Retention before = retention;
@@ -265,7 +287,9 @@ public final class LogCompactor {
     }
   }
 
-  /// Returns the first index to keep for any follower, or `Long.MAX_VALUE` if there is none.
+  /// Returns the lowest log index to keep for followers, or `Long.MAX_VALUE` if no entries are kept
+  /// for them. A follower counts only if the log still has its next entry. In addition, it must be
+  /// nearly caught up or have been sent a snapshot recently, unless the store is large.
   private long firstNeededIndex(Map<Long, ProgressView> progress) {
     long first = Long.MAX_VALUE;
     for (Map.Entry<Long, ProgressView> member : progress.entrySet()) {
@@ -284,21 +308,24 @@ public final class LogCompactor {
     return match >= log.applied() - limits.catchupEntries;
   }
 
-  /// Returns an index that the follower's recent snapshot covers, or 0 if it was not sent one.
+  /// Returns a lower bound for the index of the snapshot recently sent to follower `id`, or 0 if
+  /// none was sent.
   private long snapshotIndex(long id) {
     Receiver receiver = receivers.get(id);
     return receiver == null ? 0 : receiver.index;
   }
 
-  /// Returns whether a leader must apply entries before it accepts more proposals.
+  /// Returns whether the in-memory log is too large to accept more proposals. It shrinks when
+  /// entries are applied.
   ///
-  /// @param unwrittenBytes the size of the entries that are not in the log yet
+  /// @param unwrittenBytes the size of the entries that are still being written to the WAL, and
+  ///     will then be added to the in-memory log
   boolean isFull(long unwrittenBytes) {
     return log.memory().bytes() + unwrittenBytes > 3 * limits.memoryBytes;
   }
 
-  /// Like [#isFull], but for a follower. The limit is lower, because nothing else throttles the
-  /// entries that a follower receives while it catches up.
+  /// Like [#isFull], but for the appends that a follower receives. The limit is lower, because
+  /// nothing else throttles these appends while the follower catches up.
   boolean isFullAsFollower(long unwrittenBytes) {
     return log.memory().bytes() + unwrittenBytes > limits.memoryBytes + limits.memoryBytes / 2;
   }

@@ -1,15 +1,16 @@
 package dev.etcdj.core.consensus.raftnode;
 
-/// Is notified of what Raft does with a proposal. Its methods run on the Raft loop and must be
-/// fast.
+/// A listener that is called before Raft receives a proposal, and when the proposal is dropped. Its
+/// methods run on the Raft loop and must be fast.
 @FunctionalInterface
 public interface ProposalListener {
   /// Signals that Raft has dropped the proposal, so it will never be applied.
   void dropped();
 
-  /// Is called just before Raft receives the proposal. Only the leader of `term` can append the
-  /// proposal, and only in that term.
+  /// Decides whether the proposal is still wanted. The Raft loop calls this just before it passes
+  /// the proposal to Raft.
   ///
+  /// @param term the current term; the proposal is appended to the log in this term or never
   /// @return false to withdraw the proposal
   default boolean mayProposeIn(long term) {
     return true;

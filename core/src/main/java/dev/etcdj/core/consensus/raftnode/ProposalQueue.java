@@ -5,29 +5,32 @@ import java.util.Queue;
 import org.jctools.queues.atomic.MpscAtomicArrayQueue;
 import org.jspecify.annotations.Nullable;
 
-/// Queues local and forwarded proposals for the Raft loop, and limits their number and bytes. Any
-/// thread may offer; only the Raft loop polls.
+/// Queues this member's proposals, and those that peers have forwarded, for the Raft loop. It
+/// limits their number and their total size. Any thread may offer; only the Raft loop polls.
 final class ProposalQueue {
-  /// The bytes of proposals up to this size are not counted, which saves time. The queue's length
-  /// is enough to bound them.
+  /// A proposal of at most this size does not count against the queue's size limit, which saves two
+  /// atomic updates. The limit on the queue's length is enough to bound the memory of such
+  /// proposals.
   private static final int MAX_UNCOUNTED_BYTES = 4 << 10;
 
   private final Queue<Input.FromClient> queue;
 
-  /// Local proposals are counted separately, so that a flood of forwarded ones cannot cause a local
-  /// write to be refused. The write window of admission control keeps them below their limit,
-  /// unless timed-out proposals accumulate while the disk is stalled.
+  /// The total size of this member's own queued proposals. They are counted separately, so that a
+  /// flood of forwarded proposals cannot use up their size limit. They rarely reach the limit,
+  /// because admission control already limits the size of the writes in flight. The exception is a
+  /// stalled disk: writes then time out, but their proposals stay queued.
   private final ByteCount localBytes;
 
   private final ByteCount forwardedBytes;
 
-  /// The write window admits up to four writes of any size, so a local proposal counts for at most
-  /// a quarter of the limit.
+  /// The maximum size for which one of this member's own proposals is counted: a quarter of the
+  /// size limit. Admission control allows four writes of any size to be in flight, and this queue
+  /// must be able to hold all four.
   private final long maxLocalWeight;
 
   /// @param count the maximum number of proposals, which is rounded up to a power of two
-  /// @param bytes the limit on large proposals, which applies to local and forwarded ones
-  ///     separately; a single proposal may exceed it
+  /// @param bytes the maximum total size of this member's proposals, and separately of the
+  ///     forwarded proposals; small proposals are not counted, and a single proposal may be larger
   ProposalQueue(int count, long bytes) {
     this.queue = new MpscAtomicArrayQueue<>(count);
     this.maxLocalWeight = Math.max(1, bytes / 4);
@@ -35,7 +38,7 @@ final class ProposalQueue {
     this.forwardedBytes = new ByteCount(bytes);
   }
 
-  /// @return false if the queue is full
+  /// Queues `input`. Returns false, and does not queue it, if the queue is full.
   boolean offer(Input.FromClient input) {
     long weight = weightOf(input);
     if (weight > 0 && !counterOf(input).tryAcquire(weight)) {
@@ -61,7 +64,8 @@ final class ProposalQueue {
     return input instanceof Input.Forwarded ? forwardedBytes : localBytes;
   }
 
-  /// Returns the bytes to count for `input`, which is 0 for a small proposal.
+  /// Returns the number of bytes that `input` counts against the size limit. It is 0 for a small
+  /// proposal and for this member's own configuration changes.
   private long weightOf(Input.FromClient input) {
     long bytes = 0;
     if (input instanceof Input.Proposal local) {

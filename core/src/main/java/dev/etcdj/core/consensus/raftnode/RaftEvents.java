@@ -6,14 +6,15 @@ import java.util.concurrent.CompletableFuture;
 
 /// Receives the events of the Raft loop. Its methods run on the Raft loop and must be fast.
 public interface RaftEvents {
-  /// Signals a change of leader, role or term. [RaftHandle#view] already returns the new view.
+  /// Signals a change of leader, role or term. When this is called, [RaftHandle#view] already
+  /// returns `now`.
   void changed(RaftView before, RaftView now);
 
-  /// Signals that this member has stepped down after sending `TimeoutNow` to `successor`. It is
-  /// called before [#changed] reports that change.
+  /// Signals that this member has stepped down as the leader after sending `TimeoutNow` to
+  /// `successor`. It is called before [#changed] reports the step-down.
   ///
-  /// @return a future that completes when this member has nothing more to send to the successor,
-  ///     within an election timeout at the latest
+  /// @return a future that completes when this member has finished sending the remaining lease
+  ///     times to the successor, or after an election timeout at the latest
   default CompletableFuture<Void> steppedDownFor(long successor) {
     return CompletableFuture.completedFuture(null);
   }
@@ -23,13 +24,14 @@ public interface RaftEvents {
     return true;
   }
 
-  /// Returns whether member `id` is nearly caught up and not a tie-breaker (a voter with priority
-  /// 0). A leader transfer prefers such a member.
+  /// Returns whether member `id`, whose match index is `match`, is nearly caught up and has a
+  /// leader priority above 0. A leader transfer prefers such a member.
   default boolean isPreferred(long id, long match) {
     return true;
   }
 
-  /// Signals that the leader of `term` has sent `TimeoutNow` to this member.
+  /// Signals that the leader of `term` has sent `TimeoutNow`, to transfer leadership to this
+  /// member.
   default void timeoutNowReceived(long term) {}
 
   /// Signals that this member has transferred leadership, and another member is the leader.

@@ -21,11 +21,12 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.LongSupplier;
 
-/// Drives the Raft state machine: ticks it, passes inputs to it, and dispatches each `Ready`. The
-/// package documentation lists the state that this loop owns.
+/// Drives the Raft state machine: ticks it, passes inputs to it, and dispatches each `Ready`.
+/// Several threads may run this loop, one at a time; the package documentation lists them.
 public final class RaftLoop implements Agent, RaftHandle {
-  /// The maximum number of inputs that one iteration takes from the inbox or the proposal queue, so
-  /// that ticks and storage responses do not starve.
+  /// The maximum number of inputs that one iteration takes from the inbox, and also from the
+  /// proposal queue. Without a limit, a steady flow of inputs would delay ticks and the responses
+  /// of the WAL writer and the apply loop.
   private static final int MAX_INPUTS_PER_ITERATION = 1024;
 
   private final RawNode node;
@@ -44,15 +45,16 @@ public final class RaftLoop implements Agent, RaftHandle {
   private final StaleLeaderDetector staleLeader;
   private final LongAdder lateHeartbeats = new LongAdder();
 
-  /// Holds peer messages and ReadIndex requests.
+  /// Holds peer messages, ReadIndex requests, and other inputs that may be dropped under overload.
   private final Inbox inbox;
 
-  /// Holds client proposals. It is not polled while no leader is known, during a leader transfer,
-  /// or while the WAL writer is behind.
+  /// Holds this member's proposals, and the proposals forwarded by peers that have to wait. The
+  /// loop polls this queue only while [#mayPropose] is true.
   private final ProposalQueue proposals;
 
   /// Holds the inputs that must never be dropped, mainly responses from the WAL writer and the
-  /// apply loop. It needs no limit, because the work submitted to them bounds its size.
+  /// apply loop. The queue needs no limit, because each response belongs to work that was submitted
+  /// earlier, and the amount of that work is limited.
   private final Queue<Input> internalInputs = new ConcurrentLinkedQueue<>();
 
   private final AgentGuard guard = new AgentGuard("raft-loop");
@@ -69,34 +71,37 @@ public final class RaftLoop implements Agent, RaftHandle {
   // Written by raft-loop, read by any thread.
   private volatile RaftView view;
 
-  /// Whether the loop cannot continue some work until more entries are applied. Written by
-  /// raft-loop, read by the threads that report applied entries.
+  /// Whether the Raft loop is waiting for more entries to be applied, and must therefore be woken
+  /// when they are. Written by raft-loop, read by the threads that report applied entries.
   private volatile boolean awaitsApply;
   private volatile long syncStallNanos;
 
-  /// Whether all entries are durable and committed. Written by raft-loop, read by proposing
-  /// threads.
+  /// Whether all entries in the log are durable and committed. Written by raft-loop, read by the
+  /// threads that propose entries.
   private volatile boolean idle;
 
-  /// Whether entries wait for an fsync. Written by raft-loop, read by background tasks.
+  /// Whether any WAL append is waiting for an fsync. Written by raft-loop, read by the callers of
+  /// [#hasWaitingWrites].
   private volatile boolean syncing;
 
-  /// The timing of the loop's ticks.
+  /// The timing of Raft's ticks.
   ///
   /// @param nanoClock a monotonic clock
-  /// @param electionTicks the minimum election timeout
+  /// @param intervalNanos the time between two ticks, which is the heartbeat interval
+  /// @param electionTicks the minimum election timeout, in ticks
   public record Ticks(LongSupplier nanoClock, long intervalNanos, int electionTicks) {}
 
-  /// The limits of the loop's queues.
+  /// The limits of the loop's two bounded queues: the proposal queue, and the inbox for peer
+  /// messages.
   ///
-  /// @param count the maximum length of the proposal queue and of the inbox; it is rounded up to a
-  ///     power of two
-  /// @param proposalBytes the maximum bytes of queued proposals, and of queued appends; a single
-  ///     one may exceed it
+  /// @param count the maximum length of each queue; it is rounded up to a power of two
+  /// @param proposalBytes the maximum total size of the queued proposals, and separately of the
+  ///     queued append messages; a single proposal or message may be larger
   public record Capacity(int count, long proposalBytes) {}
 
-  /// @param wake wakes this agent's thread
-  /// @param invoke runs this agent on the calling thread if it is asleep, and otherwise wakes it
+  /// @param wake wakes the Raft loop's own thread
+  /// @param invoke runs the loop on the calling thread if the loop's own thread is asleep, and
+  ///     otherwise acts like `wake`
   public RaftLoop(
       RawNode node,
       ReadyPump pump,
@@ -176,8 +181,9 @@ public final class RaftLoop implements Agent, RaftHandle {
     return worked | updateAwaitsApply();
   }
 
-  /// Updates `awaitsApply`, and returns true if it has just been set. The loop must then run again,
-  /// because a response that arrived before the flag was set did not wake it.
+  /// Updates `awaitsApply`, and returns true if the flag has just changed to true. The loop must
+  /// then run another iteration before it sleeps, because the apply loop may have queued a response
+  /// while the flag was false, and such a response does not wake the Raft loop.
   private boolean updateAwaitsApply() {
     boolean before = awaitsApply;
     boolean now =
@@ -195,12 +201,14 @@ public final class RaftLoop implements Agent, RaftHandle {
         && !isFull();
   }
 
-  /// Returns whether entries must be applied before the in-memory log accepts more.
+  /// Returns whether the in-memory log has exceeded its size limit. Proposals then wait until
+  /// entries have been applied and evicted from memory.
   private boolean isFull() {
     return logCompactor.isFull(pump.unwrittenBytes());
   }
 
-  /// Returns the number of heartbeats that this member sent late as the leader, for metrics.
+  /// Returns how often this member, as the leader, sent its heartbeats more than one heartbeat
+  /// interval late. A metric reports this number.
   public long lateHeartbeats() {
     return lateHeartbeats.sum();
   }
@@ -212,7 +220,8 @@ public final class RaftLoop implements Agent, RaftHandle {
       return false;
     }
     if (schedule.isPaused(now)) {
-      // This must precede the tick, which ends the pause for callers of mayHaveSuccessor().
+      // This must come before schedule.take(), after which isPaused() is false. Otherwise a
+      // concurrent call of mayHaveSuccessor() could see neither the pause nor the suspicion.
       staleLeader.startSuspecting();
     }
     long lateNanos = schedule.take(now);
@@ -252,7 +261,8 @@ public final class RaftLoop implements Agent, RaftHandle {
     return taken > 0;
   }
 
-  /// Proposes the queued proposals. Consecutive normal entries are batched into one append.
+  /// Passes queued proposals to Raft, and returns whether there were any. Consecutive normal
+  /// entries from this member are batched into one append.
   private boolean takeProposals() {
     int taken = 0;
     while (taken < MAX_INPUTS_PER_ITERATION) {
@@ -349,16 +359,18 @@ public final class RaftLoop implements Agent, RaftHandle {
     snapshotRetries.sending(to);
   }
 
-  /// Handles the outcome of a snapshot, and proposes an empty entry after a successful one. An etcd
-  /// member counts entries as applied, but not a snapshot. Until it applies another entry, it
-  /// considers itself far behind and refuses every write, including the one with which it joins.
+  /// Handles the outcome of sending a snapshot to a follower. After a success, the leader proposes
+  /// an empty entry, in case the follower runs etcd. etcd does not advance the applied index that
+  /// it checks before a write when it installs a snapshot. Until it applies another entry, it
+  /// therefore considers itself far behind and refuses every write, including the write that it
+  /// needs to finish joining the cluster.
   private void snapshotSent(long to, boolean failed) {
     snapshotRetries.sent(to, failed);
     if (failed) {
       logCompactor.snapshotFailed(to);
     } else if (node.status().softState().role() == Role.LEADER) {
-      // Raft drops this only during a leader transfer or if the log is full. In both cases other
-      // entries follow anyway.
+      // Raft drops this proposal only during a leader transfer or if the log is full. In both cases
+      // other entries follow, so the empty entry is not needed.
       var _ = node.propose(List.of(Bytes.EMPTY));
     }
   }
@@ -369,14 +381,16 @@ public final class RaftLoop implements Agent, RaftHandle {
     return matches;
   }
 
-  /// Passes a peer's message to Raft. A forwarded proposal waits in the proposal queue instead:
+  /// Passes a peer's message to Raft, unless it is an append that [#mustDropAppend] rejects. A
+  /// proposal that a peer has forwarded goes to the proposal queue instead in these cases:
   ///
-  /// - during a leader transfer, or if it is a membership change that must be deferred, because
-  ///   Raft would drop it without notifying the sender;
-  /// - while the WAL writer is behind, because the backlog would grow until it blocks heartbeats;
-  /// - while the in-memory log is full.
+  /// - A leader transfer is in progress, or the proposal is a membership change that must wait for
+  ///   the previous change. Raft would drop the proposal without notifying the sender.
+  /// - The WAL writer's queue is full. More appends would fill [ReadyPump], which would then stop
+  ///   sending heartbeats.
+  /// - The in-memory log is full.
   ///
-  /// If that queue is full, the proposal is dropped, as if the network had lost it.
+  /// If the proposal queue is full, the proposal is dropped, as if the network had lost it.
   private void received(Message message) {
     leaderLoss.messageReceived(message.from());
     if (message instanceof Message.TimeoutNow) {
@@ -393,13 +407,14 @@ public final class RaftLoop implements Agent, RaftHandle {
     }
   }
 
-  /// Returns whether this follower must drop an append. It does so if its WAL or apply loop is
-  /// behind and the entries have reached its memory limit. The leader treats them as lost and sends
-  /// them again.
+  /// Returns whether `message` is an append that this follower must drop. The leader treats a
+  /// dropped append as lost and sends the entries again. There are two cases:
   ///
-  /// While the WAL's queue is full, even empty appends are dropped. That can last as long as the
-  /// disk is full, and their responses would fill [ReadyPump] and block the responses to
-  /// heartbeats.
+  /// - The WAL writer's queue is full. Even empty appends are then dropped. The queue can stay full
+  ///   for as long as the disk is full, and the responses to the appends would accumulate in
+  ///   [ReadyPump] until it could not send responses to heartbeats.
+  /// - The append has entries, the in-memory log has exceeded a follower's size limit, and earlier
+  ///   entries are still waiting to be written or applied.
   private boolean mustDropAppend(Message message) {
     if (!(message instanceof Message.Append append)) {
       return false;
@@ -425,6 +440,10 @@ public final class RaftLoop implements Agent, RaftHandle {
     boolean worked = false;
     while (pump.acceptsReady() && node.hasReady()) {
       worked = true;
+      // A commit index normally needs no fsync. The exception is the commit of a membership change
+      // between two voters. The removed voter exits when it learns of the commit, so if the other
+      // voter lost the commit index in a crash, it would wait for that voter's vote forever. Ask
+      // before node.ready(), which resets the condition.
       boolean mustSyncCommit = node.mustSyncCommit();
       Ready ready = node.ready();
       if (node.isTransferringLeadership()) {
@@ -473,9 +492,10 @@ public final class RaftLoop implements Agent, RaftHandle {
     }
   }
 
-  /// Queues an input that must not be dropped. Two kinds of input do not wake the loop, because the
-  /// wake-up would cost more than it gains: applied entries that the loop is not waiting for, and
-  /// writes that needed no fsync and carry no responses. A later iteration handles them.
+  /// Queues an input that must not be dropped, and usually wakes the loop. Two kinds of input are
+  /// not worth the cost of a wake-up, and wait for the next iteration: a report of applied entries
+  /// that the loop is not waiting for, and a report of a WAL write that needed no fsync and has no
+  /// responses to send.
   private void submitInternal(Input input) {
     internalInputs.add(input);
     boolean urgent =
@@ -511,15 +531,16 @@ public final class RaftLoop implements Agent, RaftHandle {
     return taken;
   }
 
-  /// Returns whether a write waits for this member's WAL or apply loop. A write that waits only for
-  /// other members does not count. Thread-safe.
+  /// Returns whether any write is waiting for this member's fsync or apply loop. A write that is
+  /// waiting only for other members does not count. Thread-safe.
   public boolean hasWaitingWrites(long appliedIndex) {
     return syncing || appliedIndex < view.committed();
   }
 
-  /// Queues a proposal. If no other write is in flight, the calling thread runs the loop itself.
-  /// Otherwise it only wakes the loop, so that concurrent proposals are batched.
-  private boolean offerFromClient(Input.FromClient input) {
+  /// Queues a proposal, and returns false if the queue is full. If no other write is in flight, the
+  /// calling thread tries to run the Raft loop itself, which saves context switches. Otherwise the
+  /// calling thread only wakes the loop, so that concurrent proposals are batched.
+  private boolean offerProposal(Input.FromClient input) {
     boolean taken = proposals.offer(input);
     (idle ? invoke : wake).run();
     return taken;
@@ -527,12 +548,12 @@ public final class RaftLoop implements Agent, RaftHandle {
 
   @Override
   public boolean propose(Bytes data, ProposalListener listener) {
-    return offerFromClient(new Input.Proposal(data, listener));
+    return offerProposal(new Input.Proposal(data, listener));
   }
 
   @Override
   public boolean proposeConfChange(ConfChange change, ProposalListener listener) {
-    return offerFromClient(new Input.ConfProposal(change, listener));
+    return offerProposal(new Input.ConfProposal(change, listener));
   }
 
   @Override
@@ -562,19 +583,23 @@ public final class RaftLoop implements Agent, RaftHandle {
     offer(new Input.Gone(id));
   }
 
-  /// Uses the queue that never drops inputs, because a lost report would leave the follower's
-  /// progress in the snapshot state forever. At most 16 reports are outstanding.
+  /// Queues the report in `internalInputs`, which never drops an input. If the report were lost,
+  /// Raft would wait for the snapshot forever and send this follower no more entries. The queue
+  /// stays small, because at most 16 snapshots are sent at a time.
   @Override
   public void reportSnapshot(long id, boolean failed) {
     submitInternal(new Input.SnapshotReport(id, failed));
   }
 
-  /// Shortens the first election timeout (RAFT-112). Thread-safe.
+  /// Advances Raft's election timer by `ticks`, so that the first election after startup begins
+  /// sooner (RAFT-112). Thread-safe.
   public void advanceTicks(int ticks) {
     offer(new Input.AdvanceTicks(ticks));
   }
 
-  /// Starts an election if no leader is known and this member may campaign (RAFT-33). Thread-safe.
+  /// Requests an election without waiting for the election timeout. Nothing happens if a leader is
+  /// known, if [EarlyCampaign] is backing off, or if Raft refuses to campaign (RAFT-33).
+  /// Thread-safe.
   public void campaign() {
     offer(new Input.Campaign());
   }
@@ -615,7 +640,8 @@ public final class RaftLoop implements Agent, RaftHandle {
     return syncStallNanos;
   }
 
-  /// Returns when the next tick is due. The simulation counts ticks by the changes of this value.
+  /// Returns the time at which the next tick is due. The simulation uses this to count ticks,
+  /// because the value changes with each tick.
   public long nextTickNanos() {
     return schedule.nextNanos();
   }

@@ -20,72 +20,91 @@ import java.util.function.LongConsumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/// Dispatches the contents of a `Ready`: storage work to the WAL writer, committed entries to the
-/// apply loop, and all other messages to the peers.
+/// Dispatches the messages of a `Ready`: appends to the WAL writer, committed entries to the apply
+/// loop, and all other messages to the peers.
 ///
-/// Storage work keeps the order in which Raft produced it, even when a downstream queue is full.
+/// This is the protocol of etcd/raft's `AsyncStorageWrites`. Raft requests storage work with the
+/// messages `StorageAppend` and `StorageApply`, and does not wait for the work. Each of these
+/// messages carries the responses that must be delivered when its work is done.
+///
+/// If the queue of the WAL writer or of the apply loop is full, the work waits here, and is
+/// submitted later in the order in which Raft produced it.
 @OwnedBy("raft-loop")
 public final class ReadyPump {
-  /// The maximum number of appends that wait here while the WAL writer's queue is full. No
-  /// proposals are accepted then, so they contain only terms, votes, and one commit index per
-  /// in-flight append.
+  /// The maximum length of `waitingForWal`. The waiting appends use little memory: no new entries
+  /// are accepted while the WAL writer's queue is full, so further appends contain only a term, a
+  /// vote or a commit index.
   private static final int MAX_WAITING = 1024;
 
   private final long self;
   private final WalLog log;
-  private final Predicate<WalAppend> walWriter;
-  private final Runnable flushLog;
-  private final Predicate<ApplyTask> applyLoop;
-  private final PeerTransport peers;
-  private final Deque<WalAppend> waitingForLog = new ArrayDeque<>();
 
-  /// This queue is bounded, because Raft limits the committed entries that it releases before they
-  /// are applied.
+  /// Calls `WalWriter.submit`: `test` queues the append, or returns false if the queue is full.
+  private final Predicate<WalAppend> trySubmitToWal;
+  private final Runnable flushWal;
+
+  /// Calls `ApplyLoop.offer`: `test` queues the task, or returns false if the queue is full.
+  private final Predicate<ApplyTask> trySubmitToApplyLoop;
+  private final PeerTransport peers;
+
+  /// The appends that wait because the WAL writer's queue is full.
+  private final Deque<WalAppend> waitingForWal = new ArrayDeque<>();
+
+  /// The tasks that wait because the apply loop's queue is full. This queue needs no limit, because
+  /// Raft limits how many committed entries it hands out before they are applied.
   private final Deque<ApplyTask> waitingForApply = new ArrayDeque<>();
   private final List<Message> outgoing = new ArrayList<>();
   private final AppendTimes times = new AppendTimes();
 
-  /// The remaining messages of a `Ready` whose commit index is not durable yet. No other `Ready` is
-  /// accepted until they are dispatched.
+  /// The messages that [#handleAfterSync] holds back until the commit index of their `Ready` is
+  /// durable, or null if there are none. No other `Ready` is accepted until they are dispatched.
   private @Nullable List<Message> waitingForSync;
 
-  /// The start time of the loop's current iteration, which is the timestamp of its appends.
+  /// The time at which the Raft loop's current iteration started. This class uses it as the current
+  /// time.
   private long iterationStartNanos;
   private AgentGuard guard = new AgentGuard("raft-loop");
   private @Nullable Consumer<Input> raftLoop;
   private Consumer<Message> step = _ -> {};
 
-  /// The number of appends that need an fsync and have not been confirmed yet.
-  private int undurable;
+  /// The number of WAL appends that need an fsync and that the WAL writer has not yet reported as
+  /// durable.
+  private int appendsAwaitingFsync;
 
-  /// When the current wait for an fsync started. Each completed fsync resets it.
+  /// The time since which appends have been waiting for an fsync. It restarts whenever an append
+  /// becomes durable.
   private long waitingSinceNanos;
 
-  /// The size of the entries that were submitted to the WAL and are not in the in-memory log yet.
+  /// The size of the entries that are on their way to the WAL. [#written] moves them to the
+  /// in-memory log.
   private long unwrittenBytes;
   private LongConsumer onSnapshotSending = _ -> {};
 
-  /// @param walWriter submits an append, and returns false if the WAL writer's queue is full
-  /// @param flushLog makes the WAL writer write the buffered records that need no fsync
-  /// @param applyLoop submits a task, and returns false if the apply loop's queue is full
+  /// @param trySubmitToWal submits an append, and returns false if the WAL writer's queue is full
+  /// @param flushWal makes the WAL writer write the buffered records that need no fsync
+  /// @param trySubmitToApplyLoop submits a task, and returns false if the apply loop's queue is
+  ///     full
   public ReadyPump(
       long self,
       WalLog log,
-      Predicate<WalAppend> walWriter,
-      Runnable flushLog,
-      Predicate<ApplyTask> applyLoop,
+      Predicate<WalAppend> trySubmitToWal,
+      Runnable flushWal,
+      Predicate<ApplyTask> trySubmitToApplyLoop,
       PeerTransport peers) {
     this.self = self;
     this.log = log;
-    this.walWriter = walWriter;
-    this.flushLog = flushLog;
-    this.applyLoop = applyLoop;
+    this.trySubmitToWal = trySubmitToWal;
+    this.flushWal = flushWal;
+    this.trySubmitToApplyLoop = trySubmitToApplyLoop;
     this.peers = peers;
   }
 
-  /// @param owner the guard of the Raft loop, on which all other methods are called
-  /// @param step receives the responses that Raft has addressed to this member
-  /// @param onSnapshotSending is called with the receiver's ID for every outgoing snapshot
+  /// Connects this pump to the Raft loop.
+  ///
+  /// @param owner checks that the calling thread is running the Raft loop
+  /// @param raftLoop queues an input for the Raft loop; any thread may call it
+  /// @param step passes Raft a response that is addressed to this member
+  /// @param onSnapshotSending is called with the follower's ID for every outgoing snapshot
   void connect(
       AgentGuard owner,
       Consumer<Input> raftLoop,
@@ -101,36 +120,41 @@ public final class ReadyPump {
     return peers;
   }
 
-  /// Records the start time of an iteration of the loop.
+  /// Records the time at which an iteration of the Raft loop starts.
   void startIteration(long nanos) {
     iterationStartNanos = nanos;
   }
 
-  /// Returns whether the pump can accept another `Ready`. The apply backlog does not count, because
-  /// Raft already limits it. The apply loop may be blocked for minutes by a leader's snapshot or a
-  /// full disk, and the member must still vote and respond to heartbeats.
+  /// Returns whether the pump can accept another `Ready`. It cannot while too many appends wait for
+  /// the WAL writer, or while [#handleAfterSync] holds messages back.
+  ///
+  /// Tasks that wait for the apply loop do not count, because Raft already limits them. Also, the
+  /// apply loop may be blocked for minutes by installing a snapshot or by a full disk, and the
+  /// member must still vote and respond to heartbeats during that time.
   boolean acceptsReady() {
-    return waitingForLog.size() < MAX_WAITING && waitingForSync == null;
+    return waitingForWal.size() < MAX_WAITING && waitingForSync == null;
   }
 
-  /// Returns whether the loop may take client proposals, which it may not while storage is behind.
+  /// Returns whether the Raft loop may pass more proposals to Raft. It may not while the queue of
+  /// the WAL writer or of the apply loop is full, or while [#handleAfterSync] holds messages back.
   boolean acceptsProposals() {
     return !isLogBehind() && waitingForApply.isEmpty() && waitingForSync == null;
   }
 
   /// Returns whether the WAL writer's queue is full.
   boolean isLogBehind() {
-    return !waitingForLog.isEmpty();
+    return !waitingForWal.isEmpty();
   }
 
   /// Returns whether all appends that need an fsync are durable.
   boolean isDurable() {
-    return undurable == 0;
+    return appendsAwaitingFsync == 0;
   }
 
-  /// Returns how long appends have waited for an fsync without any completing, or 0 if none waits.
+  /// Returns how long appends have been waiting for an fsync, counted from the last completed fsync
+  /// if that is later. Returns 0 if no append is waiting.
   long syncStallNanos(long now) {
-    return undurable == 0 ? 0 : now - waitingSinceNanos;
+    return appendsAwaitingFsync == 0 ? 0 : now - waitingSinceNanos;
   }
 
   long unwrittenBytes() {
@@ -142,21 +166,23 @@ public final class ReadyPump {
     return !waitingForApply.isEmpty();
   }
 
-  /// Flushes the WAL, so that a commit index without entries is written within one tick.
+  /// Makes the WAL writer write its buffered records. A new commit index is normally written with
+  /// the next entries, and this ensures that it is written within one tick if no entries follow.
   void tick() {
-    flushLog.run();
+    flushWal.run();
   }
 
-  /// Resubmits the work that found a queue full.
+  /// Resubmits the work that is waiting because the queue of the WAL writer or of the apply loop
+  /// was full.
   ///
-  /// @return whether any work was accepted
+  /// @return whether either queue accepted any work
   boolean retry() {
     boolean moved = false;
-    while (!waitingForLog.isEmpty() && walWriter.test(waitingForLog.peekFirst())) {
-      waitingForLog.removeFirst();
+    while (!waitingForWal.isEmpty() && trySubmitToWal.test(waitingForWal.peekFirst())) {
+      waitingForWal.removeFirst();
       moved = true;
     }
-    while (!waitingForApply.isEmpty() && applyLoop.test(waitingForApply.peekFirst())) {
+    while (!waitingForApply.isEmpty() && trySubmitToApplyLoop.test(waitingForApply.peekFirst())) {
       waitingForApply.removeFirst();
       moved = true;
     }
@@ -168,7 +194,8 @@ public final class ReadyPump {
     dispatch(ready.messages(), ready.mustSync());
   }
 
-  /// Like [#handle], but sends and applies nothing before the hard state of `ready` is durable.
+  /// Like [#handle], but sends no message and applies no entry until the hard state of `ready`,
+  /// which includes the commit index, is durable. Only the WAL append is submitted immediately.
   void handleAfterSync(Ready ready) {
     guard.check();
     List<Message> rest = new ArrayList<>();
@@ -199,13 +226,14 @@ public final class ReadyPump {
     flushOutgoing();
   }
 
-  /// Handles a completed WAL write: adds its contents to the in-memory log, and then sends the
-  /// responses that waited for it. A snapshot goes to the apply loop before Raft can release later
-  /// entries.
+  /// Handles a completed WAL write: adds the written data to the in-memory log, and then sends the
+  /// responses that waited for the write. If the write contains a snapshot, the snapshot goes to
+  /// the apply loop before the responses go to Raft, so it is installed before later entries are
+  /// applied.
   void written(Message.StorageAppend work, boolean durable) {
     guard.check();
     if (durable) {
-      undurable--;
+      appendsAwaitingFsync--;
       waitingSinceNanos = iterationStartNanos;
     }
     Snapshot snapshot = work.snapshot();
@@ -239,7 +267,8 @@ public final class ReadyPump {
     }
   }
 
-  /// Writes a snapshot record to the WAL, and runs `durable` once the record is durable.
+  /// Writes a snapshot record for `checkpoint` to the WAL. The WAL writer runs the callback
+  /// `durable` once the record is durable.
   void writeSnapshotRecord(Checkpoint checkpoint, Runnable durable) {
     guard.check();
     WalSnapshot snapshot =
@@ -247,11 +276,12 @@ public final class ReadyPump {
     submit(new WalAppend(snapshot, List.of(), null, WalAppend.Promise.DURABLE, durable));
   }
 
-  /// Submits `work` to the WAL writer. Responses that acknowledge only durable data are sent
-  /// immediately, such as when a follower learns a new commit index. That commit index is written
-  /// with the next append.
+  /// Submits `work` to the WAL writer. Its responses normally wait until the write has completed.
+  /// They are sent immediately if neither this append nor an earlier one is waiting for an fsync,
+  /// because everything that they acknowledge is then already durable. This happens, for example,
+  /// when a follower only learns a new commit index, which is written to the WAL later.
   private void write(Message.StorageAppend work, boolean mustSync) {
-    if (!mustSync && undurable == 0) {
+    if (!mustSync && appendsAwaitingFsync == 0) {
       sendResponses(work.responses());
       work = work.withoutResponses();
     }
@@ -260,7 +290,7 @@ public final class ReadyPump {
         snapshot == null
             ? null
             : new WalSnapshot(snapshot.index(), snapshot.term(), snapshot.confState());
-    if (mustSync && undurable++ == 0) {
+    if (mustSync && appendsAwaitingFsync++ == 0) {
       waitingSinceNanos = iterationStartNanos;
     }
     unwrittenBytes += MemoryLog.heapBytesOf(work.entries());
@@ -292,13 +322,13 @@ public final class ReadyPump {
   }
 
   private void submit(WalAppend append) {
-    if (!waitingForLog.isEmpty() || !walWriter.test(append)) {
-      waitingForLog.addLast(append);
+    if (!waitingForWal.isEmpty() || !trySubmitToWal.test(append)) {
+      waitingForWal.addLast(append);
     }
   }
 
   private void submit(ApplyTask task) {
-    if (!waitingForApply.isEmpty() || !applyLoop.test(task)) {
+    if (!waitingForApply.isEmpty() || !trySubmitToApplyLoop.test(task)) {
       waitingForApply.addLast(task);
     }
   }

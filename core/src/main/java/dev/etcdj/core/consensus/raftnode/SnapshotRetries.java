@@ -5,12 +5,12 @@ import dev.etcdj.raft.RawNode;
 import java.util.HashMap;
 import java.util.Map;
 
-/// Backs off from a follower that cannot accept a snapshot, for example because its disk is full.
-/// Raft sends the next snapshot at the first heartbeat after a failure is reported, so this class
-/// delays the report.
+/// Delays the retries of a snapshot for a follower that cannot accept it, for example because its
+/// disk is full. Raft sends the next snapshot at the first heartbeat after it learns of the
+/// failure, so this class delays reporting the failure to Raft.
 ///
-/// The first failure is reported immediately. Each further consecutive failure is delayed by one
-/// more election timeout, up to [#MAX_PAUSE_ELECTIONS].
+/// The first failure is reported immediately. The delay grows by one election timeout with each
+/// further consecutive failure, up to [#MAX_PAUSE_ELECTIONS] election timeouts.
 @OwnedBy("raft-loop")
 final class SnapshotRetries {
   private static final int MAX_PAUSE_ELECTIONS = 5;
@@ -18,10 +18,12 @@ final class SnapshotRetries {
   private final RawNode node;
   private final int electionTicks;
 
-  /// For each follower, the number of election timeouts by which to delay its next failure report.
+  /// For each follower, the number of election timeouts to wait before its next failed snapshot is
+  /// reported to Raft.
   private final Map<Long, Integer> nextPauses = new HashMap<>();
 
-  /// For each follower, the number of ticks until its failure is reported.
+  /// For each follower whose snapshot has failed, the number of ticks until the failure is reported
+  /// to Raft.
   private final Map<Long, Integer> ticksLeft = new HashMap<>();
 
   SnapshotRetries(RawNode node, int electionTicks) {
@@ -29,7 +31,8 @@ final class SnapshotRetries {
     this.electionTicks = electionTicks;
   }
 
-  /// Cancels a delayed failure report, because it does not apply to the new snapshot being sent.
+  /// Records that a new snapshot is being sent to follower `to`. This cancels any delayed report of
+  /// an earlier failure, because Raft would attribute that failure to the new snapshot.
   void sending(long to) {
     ticksLeft.remove(to);
   }

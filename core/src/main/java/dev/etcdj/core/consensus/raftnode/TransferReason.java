@@ -6,7 +6,7 @@ import java.util.Locale;
 ///
 /// @param text the description to log
 public record TransferReason(Kind kind, String text) {
-  /// A client or another member asked for the transfer.
+  /// The reason for a transfer that a client or another member has requested.
   public static final TransferReason REQUESTED =
       new TransferReason(Kind.REQUEST, "move-leader or a membership change asked for it");
 

@@ -27,25 +27,26 @@ import org.slf4j.LoggerFactory;
 ///           firstIndex              memory.firstIndex                  lastIndex
 /// ```
 ///
-/// The Raft loop never waits for the WAL. A request for older entries starts an asynchronous read
-/// and returns no entries. Raft repeats the request when the read has finished. The result is
-/// returned once and not cached. If the read fails, the log is compacted, so that the follower gets
-/// a snapshot.
+/// The Raft loop never waits for the WAL. If Raft requests entries that are not in memory, this
+/// class starts an asynchronous read and returns no entries. Raft repeats the request when the read
+/// has finished. The entries are then returned once and not cached. If a read for a follower fails,
+/// the log is compacted, so that the follower gets a snapshot instead.
 ///
 /// Invariants: compactedIndex ≤ applied, and compactedIndex < memory.firstIndex.
 @OwnedBy("raft-loop")
 public final class WalLog implements LogReader {
   private static final Logger LOG = LoggerFactory.getLogger(WalLog.class);
 
-  /// The maximum number of reads that are in progress or whose result Raft has not taken yet.
-  /// Further followers must wait.
+  /// The maximum number of WAL reads that are in progress or whose result Raft has not taken yet. A
+  /// follower that needs a further read must wait.
   private static final int MAX_READS = 4;
 
   private final MemoryLog memory;
   private final WalReader wal;
   private final long readBytes;
 
-  /// The reads, by the index of their first entry.
+  /// The WAL reads that are in progress or whose result Raft has not taken yet, keyed by the index
+  /// of their first entry.
   private final Map<Long, CompletableFuture<List<Entry>>> reads = new HashMap<>();
 
   private long compactedIndex;
@@ -55,9 +56,10 @@ public final class WalLog implements LogReader {
   private Supplier<ConfState> confState = () -> ConfState.EMPTY;
 
   /// @param memory the in-memory log, whose snapshot is the WAL's newest snapshot record
-  /// @param compactedIndex the index of that snapshot, or a lower one that `wal` holds
-  /// @param applied the index of the last entry that the store holds
-  /// @param readBytes the size of one read
+  /// @param compactedIndex the index after which the log starts: the index of that snapshot record,
+  ///     or the index of an older entry that `wal` still holds
+  /// @param applied the index of the last entry that the store has applied
+  /// @param readBytes the size limit of one WAL read
   public WalLog(
       MemoryLog memory, WalReader wal, long compactedIndex, long applied, long readBytes) {
     this.memory = memory;
@@ -71,8 +73,8 @@ public final class WalLog implements LogReader {
     this.readBytes = readBytes;
   }
 
-  /// @param onLoaded runs on any thread when a read has finished
-  /// @param confState returns the configuration as of the last applied entry
+  /// @param onLoaded is called, on any thread, when a WAL read has finished
+  /// @param confState returns the cluster configuration as of the last applied entry
   void connect(Runnable onLoaded, Supplier<ConfState> confState) {
     this.onLoaded = onLoaded;
     this.confState = confState;
@@ -110,8 +112,8 @@ public final class WalLog implements LogReader {
     }
   }
 
-  /// Drops the read results that Raft has not taken, and compacts the entries that the WAL has
-  /// deleted.
+  /// Discards the results of WAL reads that Raft has not taken, and compacts the log past the
+  /// entries whose WAL segments have been deleted.
   void tick() {
     reads.values().removeIf(CompletableFuture::isDone);
     compactDeleted();
@@ -120,12 +122,13 @@ public final class WalLog implements LogReader {
   private void compactDeleted() {
     long oldest = wal.firstIndex();
     if (oldest > firstIndex()) {
-      // The term before the oldest entry is unknown, so that entry is compacted too.
+      // Sending an entry requires the term of the entry before it. That term is unknown for the
+      // WAL's oldest entry, so the oldest entry is compacted too.
       compact(Math.min(oldest, applied));
     }
   }
 
-  /// Returns whether a read is in progress, or has a result that Raft has not taken yet.
+  /// Returns whether a WAL read is in progress, or has a result that Raft has not taken yet.
   boolean isReading() {
     return !reads.isEmpty();
   }
@@ -164,7 +167,8 @@ public final class WalLog implements LogReader {
     return List.copyOf(all.subList(0, count));
   }
 
-  /// Returns the entries from `index` on if they have been read. Otherwise it starts the read.
+  /// Returns the entries from `index` on if a WAL read has already loaded them, and otherwise an
+  /// empty list. Starts that read if it has not started and fewer than [#MAX_READS] reads exist.
   private List<Entry> loaded(long index) {
     CompletableFuture<List<Entry>> read = reads.get(index);
     if (read == null && reads.size() < MAX_READS) {
@@ -183,9 +187,11 @@ public final class WalLog implements LogReader {
     return List.of();
   }
 
-  /// Handles a failed read. If the entry has not been applied yet, the member must stop.
+  /// Handles a failed WAL read of the entry at `index`. If the entry has been applied, the log is
+  /// compacted, so that the follower gets a snapshot. Otherwise this member needs the entry itself,
+  /// so the method throws and the member stops.
   ///
-  /// @param failure null if the entry's segment was deleted
+  /// @param failure the read's exception, or null if the entry's segment was deleted
   private void readFailed(long index, @Nullable Throwable failure) {
     if (index > applied) {
       if (failure instanceof StorageException storageFailure) {
@@ -231,8 +237,9 @@ public final class WalLog implements LogReader {
     return memory.initialState();
   }
 
-  /// Returns only the metadata of a snapshot. The follower receives the store's contents, which are
-  /// at least as new.
+  /// Returns a snapshot at the applied index that has only metadata, or null if the term of that
+  /// index is unknown. The data is added when the snapshot is sent: the follower receives the
+  /// store's contents, which are at least as new as this index.
   @Override
   public @Nullable Snapshot snapshot() {
     return term(applied) instanceof Term(long term)
