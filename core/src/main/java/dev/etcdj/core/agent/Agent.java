@@ -1,23 +1,25 @@
 package dev.etcdj.core.agent;
 
-/// A loop that one thread at a time runs, one iteration per call. In a server, an [AgentRunner]
-/// calls it; in a simulation, the scheduler does.
+/// One of the member's loops, such as the Raft loop. Each call of [#doWork] runs one iteration, and
+/// only one thread at a time runs the loop. In a server an [AgentRunner] makes the calls; in a
+/// simulation the simulator's scheduler makes them.
 public interface Agent {
   /// Returns the name of the agent's thread.
   String name();
 
   /// Does a bounded amount of work without waiting for input.
   ///
-  /// @return whether it did any work; if so, it is called again before the thread sleeps
+  /// @return whether any work was done; if so, this method is called again before the thread sleeps
   boolean doWork();
 
-  /// Runs one iteration on a thread other than the agent's own. It stops before any work that may
-  /// take long.
+  /// Like [#doWork], but is called when a thread other than the agent's own runs the agent inline.
+  /// An agent that has slow work overrides this method to leave that work for its own thread.
   default boolean doShortWork() {
     return doWork();
   }
 
-  /// Returns whether the next iteration may take long. If so, only the agent's own thread runs it.
+  /// Returns whether the next iteration may take a long time. If so, only the agent's own thread
+  /// may run that iteration.
   default boolean isNextIterationLong() {
     return false;
   }

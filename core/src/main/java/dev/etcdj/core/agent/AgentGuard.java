@@ -3,14 +3,15 @@ package dev.etcdj.core.agent;
 import dev.etcdj.proto.check.Check;
 import org.jspecify.annotations.Nullable;
 
-/// Asserts that an agent's state is used only while the agent runs. A check for one fixed thread
-/// would not work, because other threads may also run the agent, one at a time
-/// ([AgentRunner#invoke]).
+/// Asserts that an agent's state is used only by the thread that is currently running the agent.
+/// Comparing with one fixed thread would not work, because other threads may also run the agent
+/// inline, one at a time. See [AgentRunner#invoke].
 public final class AgentGuard {
   private final String violationMessage;
 
-  /// The thread that is running the agent. The field need not be volatile: a thread stores only
-  /// itself here and clears the field before it leaves, so it never finds itself here by mistake.
+  /// The thread that is running the agent, or null. The field need not be volatile. A thread writes
+  /// only itself to the field, and clears the field when its iteration ends. So a thread that is
+  /// not running the agent may read a stale value, but never reads itself.
   private @Nullable Thread owner;
 
   /// @param agent the name of the agent, as in `@OwnedBy`

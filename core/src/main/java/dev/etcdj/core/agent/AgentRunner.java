@@ -5,27 +5,29 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 
 /// Runs one [Agent] on a dedicated platform thread, which sleeps while the agent has no work.
-/// [#wake] makes a system call only if the thread is asleep. While it sleeps, another thread may
-/// run the agent with [#invoke]. That thread is called the invoker, as in Agrona.
+/// [#wake] makes a system call only if that thread is asleep. While that thread is asleep, another
+/// thread may run the agent inline, with [#invoke].
 ///
-/// Invariant: at most one thread runs the agent at a time, and it sees all writes of the threads
-/// that ran the agent before.
+/// Invariant: at most one thread runs the agent at a time, and that thread sees all writes of the
+/// threads that ran the agent before.
 public final class AgentRunner implements AutoCloseable {
   /// The agent's own thread is running the agent, or is about to check for work.
   private static final int RUNNING = 0;
 
-  /// Like [#RUNNING], but there may be new work that the thread has not seen.
+  /// The agent's own thread must check for work again before it sleeps, because new work may have
+  /// arrived.
   private static final int WOKEN = 1;
 
+  /// The agent's own thread is asleep, and no other thread is running the agent.
   private static final int PARKED = 2;
 
-  /// An invoker is running the agent.
-  private static final int INVOKED = 3;
+  /// A thread other than the agent's own is running the agent inline.
+  private static final int INLINE = 3;
 
-  /// Like [#INVOKED], but there may be new work that the invoker has not seen.
-  private static final int INVOKED_AND_WOKEN = 4;
+  /// Another thread is running the agent inline, and there may be new work that it has not seen.
+  private static final int INLINE_AND_WOKEN = 4;
 
-  private static final int MAX_INVOKER_ITERATIONS = 4;
+  private static final int MAX_INLINE_ITERATIONS = 4;
 
   /// The tolerance for comparing deadlines. The agent and the runner read the clock separately, so
   /// they compute slightly different values for the same deadline.
@@ -35,10 +37,12 @@ public final class AgentRunner implements AutoCloseable {
   private final Consumer<Throwable> onFailure;
   private final Thread thread;
   private final AtomicInteger state = new AtomicInteger(RUNNING);
-  // Written by close() and by a failed invoker, read by the agent's thread and by invokers.
+  // Set by close(), or when the agent throws while it runs inline. Every thread that runs the agent
+  // reads this field.
   private volatile boolean closing;
-  // Written by the agent's thread, read by invokers.
-  private volatile boolean waitsForInvoker;
+  // The agent's own thread writes the next two fields. A thread that runs the agent inline reads
+  // them to decide whether to unpark the agent's own thread.
+  private volatile boolean waitsForInlineRun;
   private volatile long parkedUntilNanos;
 
   /// @param onFailure receives any exception that the agent throws; the agent does not run again
@@ -57,11 +61,11 @@ public final class AgentRunner implements AutoCloseable {
     while (true) {
       int current = state.get();
       switch (current) {
-        case WOKEN, INVOKED_AND_WOKEN -> {
+        case WOKEN, INLINE_AND_WOKEN -> {
           return;
         }
-        case INVOKED -> {
-          if (state.compareAndSet(INVOKED, INVOKED_AND_WOKEN)) {
+        case INLINE -> {
+          if (state.compareAndSet(INLINE, INLINE_AND_WOKEN)) {
             return;
           }
         }
@@ -77,11 +81,12 @@ public final class AgentRunner implements AutoCloseable {
     }
   }
 
-  /// Runs a few iterations of the agent on the calling thread if the agent's thread is asleep, and
-  /// otherwise wakes that thread. For a small amount of work this saves two context switches. Any
-  /// thread except the agent's own may call it.
+  /// If the agent's own thread is asleep, runs a few iterations of the agent on the calling thread,
+  /// and wakes the agent's own thread only if work remains. For a small amount of work, this saves
+  /// two context switches. If the agent is already running or woken, acts like [#wake]. Any thread
+  /// except the agent's own may call this method.
   public void invoke() {
-    if (!state.compareAndSet(PARKED, INVOKED)) {
+    if (!state.compareAndSet(PARKED, INLINE)) {
       wake();
       return;
     }
@@ -91,29 +96,31 @@ public final class AgentRunner implements AutoCloseable {
       for (int iteration = 0;
           hasMoreWork
               && !closing
-              && iteration < MAX_INVOKER_ITERATIONS
+              && iteration < MAX_INLINE_ITERATIONS
               && !agent.isNextIterationLong();
           iteration++) {
-        // The invoker also handles work that other threads have added in the meantime.
-        hasMoreWork = agent.doShortWork() || state.compareAndSet(INVOKED_AND_WOKEN, INVOKED);
+        // If another thread has called wake() in the meantime, run again to handle its work.
+        hasMoreWork = agent.doShortWork() || state.compareAndSet(INLINE_AND_WOKEN, INLINE);
       }
       hasMoreWork = hasMoreWork || closing || isDueSooner();
     } catch (Throwable failure) {
       closing = true;
       failed = failure;
     }
-    if (hasMoreWork || closing || !state.compareAndSet(INVOKED, PARKED)) {
+    if (hasMoreWork || closing || !state.compareAndSet(INLINE, PARKED)) {
       state.set(WOKEN);
       LockSupport.unpark(thread);
-    } else if (waitsForInvoker) {
+    } else if (waitsForInlineRun) {
       LockSupport.unpark(thread);
     }
-    // The listener may call close(), which waits until this invoker has left.
+    // Report the failure last. `onFailure` may call close(), which waits until the state is no
+    // longer INLINE, so an earlier call would deadlock.
     if (failed != null) {
       onFailure.accept(failed);
     }
   }
 
+  /// Returns whether the agent has scheduled work that is due before its own thread will wake up.
   private boolean isDueSooner() {
     long nanos = agent.nanosUntilDue();
     return nanos != Long.MAX_VALUE
@@ -133,20 +140,21 @@ public final class AgentRunner implements AutoCloseable {
     }
   }
 
-  /// Sets the state to [#RUNNING], after waiting for any invoker to finish.
+  /// Sets the state to [#RUNNING]. If another thread is running the agent inline, first waits until
+  /// that thread has finished.
   private void enter() {
     while (true) {
       int current = state.get();
-      if (current < INVOKED) {
+      if (current < INLINE) {
         if (state.compareAndSet(current, RUNNING)) {
           return;
         }
       } else {
-        waitsForInvoker = true;
-        if (state.get() >= INVOKED) {
+        waitsForInlineRun = true;
+        if (state.get() >= INLINE) {
           LockSupport.park(this);
         }
-        waitsForInvoker = false;
+        waitsForInlineRun = false;
       }
     }
   }
@@ -169,8 +177,8 @@ public final class AgentRunner implements AutoCloseable {
     }
   }
 
-  /// Stops the thread and waits for it to exit. Work in progress finishes first, including that of
-  /// an invoker.
+  /// Stops the agent's own thread and waits for it to exit, unless the caller is that thread. An
+  /// iteration in progress finishes first, even if it runs inline on another thread.
   @Override
   public void close() {
     closing = true;

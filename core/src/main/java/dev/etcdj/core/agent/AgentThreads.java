@@ -4,13 +4,13 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.function.Consumer;
 
-/// The threads that run a member's agents. They are stopped in the reverse order of their start.
+/// Starts one thread for each agent of a member, and stops the threads in reverse order.
 public final class AgentThreads implements AutoCloseable {
-  /// The name of a system property. If it is `false`, each agent runs only on its own thread, and
-  /// [Wakeup#invoke] only wakes that thread.
+  /// The name of a system property. If the property is `false`, each agent runs only on its own
+  /// thread, and never inline on another thread.
   static final String BORROW_THREADS = "etcdj.borrowThreads";
 
-  private final boolean borrowsThreads = !"false".equals(System.getProperty(BORROW_THREADS));
+  private final boolean allowsInline = !"false".equals(System.getProperty(BORROW_THREADS));
   private final Consumer<Throwable> onFailure;
   private final Deque<AgentRunner> runners = new ArrayDeque<>();
 
@@ -19,10 +19,10 @@ public final class AgentThreads implements AutoCloseable {
     this.onFailure = onFailure;
   }
 
-  /// Starts a thread for `agent` and connects `wakeup` to it.
+  /// Starts a thread for `agent`, and makes `wakeup` wake that thread.
   public void drive(Agent agent, Wakeup wakeup) {
     AgentRunner runner = new AgentRunner(agent, onFailure);
-    if (borrowsThreads) {
+    if (allowsInline) {
       wakeup.connect(runner);
     } else {
       wakeup.connect(runner::wake);

@@ -3,9 +3,9 @@ package dev.etcdj.core.agent;
 import java.util.List;
 import java.util.function.BooleanSupplier;
 
-/// Runs an agent and, under light load, also runs the downstream agents that it has woken, on the
-/// same thread. A single request then needs no context switches. Under heavy load the downstream
-/// agents are woken as usual, so that they all work in parallel.
+/// Wraps an agent that passes work to downstream agents. Under light load, the wrapped agent's
+/// thread runs the downstream agents inline instead of waking their threads, which saves context
+/// switches. Under heavy load their threads are woken, so that all agents work in parallel.
 public final class ChainedAgent implements Agent {
   private final Agent first;
   private final BooleanSupplier lightLoad;
@@ -13,7 +13,8 @@ public final class ChainedAgent implements Agent {
 
   /// @param lightLoad returns whether the last iteration of `first` was short and left no work
   ///     queued
-  /// @param next the downstream agents, in the order in which work passes through them
+  /// @param next the wake-ups of the downstream agents, in the order in which work passes through
+  ///     those agents
   public ChainedAgent(Agent first, BooleanSupplier lightLoad, List<Wakeup> next) {
     this.first = first;
     this.lightLoad = lightLoad;
@@ -41,7 +42,8 @@ public final class ChainedAgent implements Agent {
       runInline = lightLoad.getAsBoolean();
       return worked;
     } finally {
-      // While one agent is invoked, the wake-ups of the later agents are still deferred.
+      // Release in order. An agent that runs inline here may wake a later agent. That wake-up is
+      // still deferred, so the later agent can also run inline.
       for (Wakeup wakeup : next) {
         wakeup.release(runInline);
       }

@@ -1,4 +1,5 @@
 package dev.etcdj.core.agent;
 
-/// An agent and its [Wakeup]. The code that runs the agent must connect the wake-up.
+/// An agent and the [Wakeup] that notifies it of new work. The code that starts the agent must call
+/// [Wakeup#connect]; until then, wake-ups have no effect.
 public record DrivenAgent(Agent agent, Wakeup wakeup) {}

@@ -2,72 +2,75 @@ package dev.etcdj.core.agent;
 
 import org.jspecify.annotations.Nullable;
 
-/// Wakes an agent. Components receive this object before the agent's runner exists, and it is
-/// connected to the runner later. An earlier wake-up is not lost, because a runner checks for work
-/// when it starts.
+/// Wakes an agent when it has new work. Components receive this object before the agent's
+/// [AgentRunner] exists, and [#connect] attaches the runner later. A wake-up before that has no
+/// effect, but no work is missed, because a runner checks for work when it starts.
 ///
-/// A thread may defer the wake-ups that it causes, and then decide whether to wake the agent or to
-/// run it inline ([ChainedAgent]).
+/// A thread may defer the wake-ups that it causes, and decide later whether to wake the agent's
+/// thread or to run the agent inline. [ChainedAgent] does so.
 public final class Wakeup implements Runnable {
   // Written once while the member is assembled, read by any thread.
-  private volatile Runnable target = () -> {};
-  private volatile Runnable invoke = () -> {};
+  private volatile Runnable wakeAction = () -> {};
+  private volatile Runnable inlineAction = () -> {};
 
-  // The thread whose wake-ups are deferred. Written by that thread, read by any thread.
-  private volatile @Nullable Thread holder;
+  // The thread that has called hold(), or null. That thread writes the field; any thread reads it.
+  private volatile @Nullable Thread deferringThread;
 
-  /// Whether a wake-up was deferred. Only the `holder` thread uses this field.
+  /// Whether `deferringThread` has caused a wake-up since [#hold]. Only that thread uses this
+  /// field.
   private boolean deferred;
 
-  /// Forwards all later wake-ups and invocations to `runner`.
+  /// Forwards all later wake-ups, and all requests to run the agent inline, to `runner`.
   public void connect(AgentRunner runner) {
     connect(runner::wake, runner::invoke);
   }
 
-  /// Forwards wake-ups to `driver`. [#invoke] then only wakes the agent, and never runs it inline.
+  /// Makes every wake-up call `driver`. A request to run the agent inline also just calls `driver`,
+  /// so the agent never runs inline.
   public void connect(Runnable driver) {
     connect(driver, driver);
   }
 
-  /// Forwards wake-ups and invocations to separate callbacks, which take the place of a runner.
-  public void connect(Runnable onWake, Runnable onInvoke) {
-    target = onWake;
-    invoke = onInvoke;
+  /// Makes [#run] call `onWake`, and [#invoke] call `onInline`.
+  public void connect(Runnable onWake, Runnable onInline) {
+    wakeAction = onWake;
+    inlineAction = onInline;
   }
 
   @Override
   public void run() {
-    deliver(target);
+    deliver(wakeAction);
   }
 
-  /// Runs the agent on the current thread if the agent is asleep, and otherwise wakes it. Use it
-  /// only for work that is known to be short.
+  /// Runs the agent inline on the current thread if the agent's own thread is asleep, and otherwise
+  /// wakes the agent. Use this method only for work that is known to be short.
   public void invoke() {
-    deliver(invoke);
+    deliver(inlineAction);
   }
 
   private void deliver(Runnable action) {
-    if (holder == Thread.currentThread()) {
+    if (deferringThread == Thread.currentThread()) {
       deferred = true;
     } else {
       action.run();
     }
   }
 
-  /// Defers the wake-ups that the current thread causes until [#release]. Only one thread at a time
-  /// may do so.
+  /// Defers the wake-ups that the current thread causes, until that thread calls [#release].
+  /// Wake-ups from other threads are not deferred. Only one thread at a time may defer wake-ups.
   void hold() {
-    holder = Thread.currentThread();
+    deferringThread = Thread.currentThread();
   }
 
-  /// Delivers the deferred wake-up, if there is one.
+  /// Stops deferring wake-ups, and delivers the deferred wake-up if there is one.
   ///
-  /// @param runInline whether the current thread should run the agent itself, if it can
+  /// @param runInline whether the current thread should run the agent itself if the agent's own
+  ///     thread is asleep
   void release(boolean runInline) {
-    holder = null;
+    deferringThread = null;
     if (deferred) {
       deferred = false;
-      (runInline ? invoke : target).run();
+      (runInline ? inlineAction : wakeAction).run();
     }
   }
 }

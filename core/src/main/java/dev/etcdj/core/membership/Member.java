@@ -2,8 +2,8 @@ package dev.etcdj.core.membership;
 
 import java.util.List;
 
-/// The replicated description of one member. A member that has not started yet has an empty name
-/// and no client URLs (CLUS-52).
+/// Describes one member of the cluster, as recorded in the replicated state. A member that has not
+/// started yet has an empty name and no client URLs (CLUS-52).
 public record Member(
     long id, String name, List<String> peerUrls, List<String> clientUrls, boolean learner) {
   public Member {

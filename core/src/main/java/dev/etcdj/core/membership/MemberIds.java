@@ -7,17 +7,21 @@ import java.security.NoSuchAlgorithmException;
 import java.util.Collection;
 import java.util.List;
 
-/// Computes member IDs and cluster IDs. Each is the first 8 bytes of a SHA-1 hash (CLUS-1..CLUS-4).
+/// Computes member IDs and cluster IDs. Each ID is the first 8 bytes of a SHA-1 hash
+/// (CLUS-1..CLUS-4).
 public final class MemberIds {
   private MemberIds() {}
 
-  /// Returns the ID of a bootstrap member. The order of `peerUrls` does not matter.
+  /// Computes a member's ID. The order of `peerUrls` does not matter.
+  ///
+  /// @param clusterToken the cluster token for a member of the initial cluster, or the current time
+  ///     for a member that is added later
   public static long member(Collection<String> peerUrls, String clusterToken) {
     String text = String.join("", peerUrls.stream().sorted().toList()) + clusterToken;
     return firstLong(text.getBytes(StandardCharsets.UTF_8));
   }
 
-  /// Returns the ID of the cluster that has these bootstrap members.
+  /// Returns the ID of the cluster whose initial members have the IDs `memberIds`.
   public static long cluster(List<Long> memberIds) {
     ByteBuffer ids = ByteBuffer.allocate(memberIds.size() * Long.BYTES);
     memberIds.stream().sorted(Long::compareUnsigned).forEach(ids::putLong);

@@ -13,18 +13,19 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.OptionalInt;
 
-/// Encodes and decodes the JSON form of members. It is used in the backend, in configuration
-/// changes and in the response to `GET /members` on the peer port. Source: etcd's
+/// Encodes and decodes members as JSON. This JSON is used in the backend, in Raft configuration
+/// changes, and in the response to `GET /members` on the peer port. Source: etcd's
 /// `membership/member.go`.
 ///
 /// Keys are written in the order id, peerURLs, isLearner, name, clientURLs. Values that are false
 /// or empty are omitted, except peerURLs. IDs are unsigned decimal numbers.
 public final class MemberJson {
-  /// The context of a configuration change, which describes the affected member.
+  /// The contents of the `context` field of a Raft `ConfChange`, which describes the affected
+  /// member.
   ///
   /// @param promote whether the change only promotes an existing learner to a voter
-  /// @param maxLearners the proposer's `--max-learners`, if the change adds a learner. etcd and
-  ///     releases before 0.5.0 neither write nor read this key.
+  /// @param maxLearners the learner limit of the proposing member, if the change adds a learner.
+  ///     etcd, and etcd-j before 0.5.0, neither write nor read this JSON key.
   public record Context(Member member, boolean promote, OptionalInt maxLearners) {
     public Context(Member member, boolean promote) {
       this(member, promote, OptionalInt.empty());
@@ -41,8 +42,9 @@ public final class MemberJson {
     return write(json -> member(json, context));
   }
 
-  /// Encodes the context of the change that adds `member`. For a learner it includes the proposer's
-  /// limit, so that all members check the change against the same limit (CLUS-72).
+  /// Encodes the `context` field of the `ConfChange` that adds `member`. If `member` is a learner,
+  /// the JSON includes `maxLearners`, so that all members check the change against the same limit
+  /// (CLUS-72).
   public static byte[] encodeAddition(Member member, int maxLearners) {
     OptionalInt limit = member.learner() ? OptionalInt.of(maxLearners) : OptionalInt.empty();
     return encodeContext(new Context(member, false, limit));

@@ -1,6 +1,7 @@
 package dev.etcdj.core.membership;
 
-/// Stops a member that has learned that a restored cluster has replaced its own cluster.
+/// The cause with which a member stops when it learns that its cluster has been replaced by a
+/// cluster that was restored from a backup.
 public final class MemberReplacedException extends IllegalStateException {
   private static final long serialVersionUID = 1L;
 

@@ -3,8 +3,8 @@ package dev.etcdj.core.membership;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// A read-only view of the cluster's members. Only the apply loop changes them, and any thread may
-/// read them.
+/// Gives read-only access to the cluster's current members. Only the apply loop changes the
+/// membership, and any thread may read it.
 public interface Membership {
   /// This member's ID.
   long self();
@@ -24,12 +24,14 @@ public interface Membership {
     return self != null && self.learner();
   }
 
-  /// Whether this member runs with `--replica` and is not a voter. The flag is not replicated.
+  /// Whether this member runs with `--replica` and is not a voter. The flag is local configuration,
+  /// and is not stored in the replicated state.
   default boolean isReplica() {
     return false;
   }
 
-  /// Whether this member is a learner that refuses most calls, as an etcd learner does (CLUS-80).
+  /// Whether this member is a learner that runs without `--replica`. Such a learner refuses most
+  /// client calls, as an etcd learner does (CLUS-80).
   default boolean isPlainLearner() {
     return isLearner() && !isReplica();
   }

@@ -2,11 +2,12 @@ package dev.etcdj.core.membership;
 
 import java.util.List;
 
-/// Receives changes of the cluster's members and their peer URLs. Runs on the apply loop.
+/// Is notified when a member is added or removed, or its peer URLs change. The methods run on the
+/// apply loop.
 public interface PeerDirectory {
-  /// A member was added, or its peer URLs changed.
+  /// Called when the member `id` was added, or its peer URLs changed.
   void memberAddedOrUpdated(long id, List<String> peerUrls);
 
-  /// A member was permanently removed. It may be this member.
+  /// Called when the member `id` was permanently removed. `id` may be the ID of this member.
   void memberRemoved(long id);
 }

@@ -8,10 +8,11 @@ import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/// Writes the membership as etcd's v2 store, which is the `data` of a raft snapshot.
+/// Encodes the membership in the format of etcd's v2 store, for the `data` field of a Raft
+/// snapshot.
 ///
-/// etcd 3.6 crashes on a snapshot without this store, and on a later change to a member that the
-/// store lacks. This server never reads it.
+/// etcd-j never reads the v2 store, and writes it only for etcd 3.6. That version crashes if a
+/// snapshot has no v2 store, or if a later entry changes a member that is missing from the store.
 ///
 /// ```text
 /// /0/members/<id>/raftAttributes   {"peerURLs":[…],"isLearner":true}
@@ -25,9 +26,9 @@ import org.jspecify.annotations.Nullable;
 public final class V2Store {
   private V2Store() {}
 
-  /// Encodes the store as JSON.
+  /// Encodes the v2 store as JSON.
   ///
-  /// @param clusterVersion null until it is decided
+  /// @param clusterVersion null if the leader has not decided the cluster version yet
   public static byte[] encode(
       Collection<Member> members, Set<Long> removed, @Nullable String clusterVersion) {
     JsonObject root = node("/");
@@ -78,8 +79,8 @@ public final class V2Store {
     find(root, path).addProperty("Value", value);
   }
 
-  /// Returns the children of the node at `path`. Having a `Children` field makes a node a
-  /// directory.
+  /// Makes the v2 store node at `path` a directory, and returns its children. A node is a directory
+  /// if it has a `Children` field.
   private static JsonObject directory(JsonObject root, String path) {
     JsonObject node = path.isEmpty() ? root : find(root, path);
     if (!node.has("Children")) {
@@ -88,7 +89,7 @@ public final class V2Store {
     return node.getAsJsonObject("Children");
   }
 
-  /// Returns the node at `path`, and creates it and its parents if they are missing.
+  /// Returns the v2 store node at `path`. Creates the node and its parents if they are missing.
   private static JsonObject find(JsonObject root, String path) {
     int slash = path.lastIndexOf('/');
     JsonObject siblings = directory(root, path.substring(0, slash));

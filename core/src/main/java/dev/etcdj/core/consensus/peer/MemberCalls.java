@@ -8,10 +8,11 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/// Calls another member on a route that etcd-j adds to etcd's peer protocol. Thread-safe, and never
-/// blocks.
+/// Calls another member on an HTTP path that etcd-j adds to etcd's peer protocol. Thread-safe, and
+/// never blocks.
 ///
-/// A query identifies its receiver, because another member or cluster may have taken over the URL:
+/// A query is a read-only call. Its body names the intended receiver, because another member or
+/// cluster may have taken over the URL:
 ///
 /// ```
 /// query = cluster ID, ID of the receiving member, arguments     8 bytes each, big-endian
@@ -20,13 +21,16 @@ public record MemberCalls(Membership membership, PeerCalls peers) {
   /// The outcome of a call.
   public sealed interface Reply {}
 
-  /// The member has served the call.
+  /// The other member responded with status 200 and this body.
   public record Served(ByteBuffer body) implements Reply {}
 
-  /// The member does not have the route, because it runs etcd or an earlier release of etcd-j.
+  /// The other member responded with status 404. It does not serve the path, because it runs etcd
+  /// or an earlier release of etcd-j.
   public record Unsupported() implements Reply {}
 
-  /// @param status the HTTP status of a refusal, or 0 if no URL has responded in time
+  /// The other member refused the call, or did not respond.
+  ///
+  /// @param status the HTTP status of the refusal, or 0 if there was no response in time
   public record Failed(int status) implements Reply {}
 
   /// Returns all voters except this member.
@@ -36,14 +40,15 @@ public record MemberCalls(Membership membership, PeerCalls peers) {
         .toList();
   }
 
-  /// See [PeerCalls#repeatable].
+  /// Returns a variant that may send a request again when the connection breaks. Use it only for
+  /// requests that do no harm when they arrive twice or out of order.
   public MemberCalls repeatable() {
     return new MemberCalls(membership, peers.repeatable());
   }
 
-  /// Posts `body` to any URL of `to`.
+  /// Posts `body` to the member `to`, at any one of its peer URLs.
   ///
-  /// @param done is called once, on any thread, and must not block
+  /// @param done receives the outcome; it is called once, on any thread, and must not block
   public void post(Member to, String path, byte[] body, long timeoutNanos, Consumer<Reply> done) {
     peers.post(
         to.peerUrls(),
@@ -59,8 +64,8 @@ public record MemberCalls(Membership membership, PeerCalls peers) {
                 }));
   }
 
-  /// Posts a query, which the receiver passes to [#serve]. A query changes nothing, so it is safe
-  /// to send it again.
+  /// Posts a read-only request with numeric arguments to the member `to`, which handles it with
+  /// [#serve]. The request changes nothing, so it may be sent again when the connection breaks.
   public void query(
       Member to, String path, List<Long> arguments, long timeoutNanos, Consumer<Reply> done) {
     ByteBuffer query = ByteBuffer.allocate(queryBytes(arguments.size()));
@@ -69,8 +74,10 @@ public record MemberCalls(Membership membership, PeerCalls peers) {
     repeatable().post(to, path, query.array(), timeoutNanos, done);
   }
 
-  /// Responds to a query. The status is 400 if the query is malformed or meant for another member.
+  /// Responds to a request that another member sent with [#query]. The status is 400 if the request
+  /// is malformed or meant for another member or cluster.
   ///
+  /// @param arguments the number of 8-byte arguments that the request must have
   /// @param handler receives the arguments and returns the response body, or null for status 503
   public void serve(
       byte[] request,

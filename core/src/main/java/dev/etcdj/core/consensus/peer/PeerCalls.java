@@ -4,7 +4,8 @@ import java.util.List;
 
 /// Sends HTTP POST requests to another member's peer port. No method blocks.
 ///
-/// A request arrives at most once, possibly after the call has failed or timed out.
+/// A request arrives at most once, unless it is sent through [#repeatable]. It may still arrive
+/// after the call has failed or timed out.
 @FunctionalInterface
 public interface PeerCalls {
   /// @param peerUrls all URLs of the member; the call uses any one that works
@@ -16,14 +17,14 @@ public interface PeerCalls {
       long timeoutNanos,
       ResponseCallback callback);
 
-  /// Returns a variant for requests that do no harm when they arrive twice or out of order. It may
-  /// send a request again when the connection breaks.
+  /// Returns a variant that may send a request again when the connection breaks. Use it only for
+  /// requests that do no harm when they arrive twice or out of order.
   default PeerCalls repeatable() {
     return this;
   }
 
-  /// Returns a variant whose requests wait for a connection in a second queue, so that a backlog of
-  /// them does not delay other requests to the same path.
+  /// Returns a variant whose requests wait for a free connection in a separate queue. A backlog in
+  /// that queue does not delay the other requests to the same path.
   default PeerCalls inSecondQueue() {
     return this;
   }

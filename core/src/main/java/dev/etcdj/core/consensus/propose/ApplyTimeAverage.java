@@ -8,13 +8,13 @@ final class ApplyTimeAverage {
   /// The approximate number of recent entries that the average covers.
   private static final int WINDOW_ENTRIES = 16;
 
-  /// A sample up to this length always counts in full, even if the average is 0.
+  /// The lowest possible cap on a sample. Without it, an average of 0 would cap every sample at 0.
   private static final long MIN_CAP_NANOS = 10_000;
 
   private final AtomicLong meanNanos = new AtomicLong();
 
-  /// Adds the time of one entry. The sample is capped at a few times the average, because one entry
-  /// that was delayed by a pause of the machine says little about the next ones.
+  /// Adds the time that one entry took to apply. The sample is capped at about four times the
+  /// average, so that a single pause, such as a garbage collection, does not distort the average.
   void addSample(long nanos) {
     long mean = meanNanos.getPlain();
     long capped = Math.min(nanos, 4 * mean + MIN_CAP_NANOS);

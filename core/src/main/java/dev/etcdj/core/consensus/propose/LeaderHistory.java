@@ -3,15 +3,15 @@ package dev.etcdj.core.consensus.propose;
 import dev.etcdj.core.consensus.raftnode.RaftView;
 import java.util.function.LongSupplier;
 
-/// Records when this member last became leader, and since when it has known no leader. These times
-/// decide which error a timed-out request gets (KV-25, KV-26). The Raft loop writes them, and any
-/// thread may read them.
+/// Records when this member last became leader, and when it last lost its leader. These two times
+/// decide which error a timed-out request gets (KV-25, KV-26). The Raft loop writes the times, and
+/// any thread may read them.
 public final class LeaderHistory {
   private static final long NEVER = Long.MIN_VALUE;
 
   private final LongSupplier nanoClock;
   private boolean leading;
-  // The volatile fields are also read by other threads, such as the one that expires requests.
+  // The Raft loop writes the volatile fields. Other threads, such as the timer thread, read them.
   private volatile long becameLeaderNanos = NEVER;
   private volatile long leaderlessSinceNanos;
   private volatile boolean leaderless = true;
@@ -37,18 +37,18 @@ public final class LeaderHistory {
     }
   }
 
-  /// Returns whether a leader was known at some time in the last `windowNanos`.
+  /// Returns whether this member knew a leader at some time in the last `windowNanos`.
   boolean knewLeaderWithin(long windowNanos) {
     return hasHadLeader && !leaderlessSince(nanoClock.getAsLong() - windowNanos);
   }
 
-  /// Returns whether no leader was known from `startNanos` until now.
+  /// Returns whether this member has been without a leader for the whole time since `startNanos`.
   boolean leaderlessSince(long startNanos) {
     return leaderless && leaderlessSinceNanos - startNanos <= 0;
   }
 
-  /// Returns whether `startNanos` is within the `windowNanos` before this member last became
-  /// leader.
+  /// Returns whether a request that started at `startNanos` started before this member last became
+  /// leader, but less than `windowNanos` before.
   boolean startedBeforeElection(long startNanos, long windowNanos) {
     long became = becameLeaderNanos;
     return became != NEVER && startNanos - became < 0 && startNanos - (became - windowNanos) > 0;

@@ -9,31 +9,37 @@ import dev.etcdj.proto.status.RpcError;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
-/// A request that waits for its entry to be committed and applied. It ends when the entry is
-/// applied, the deadline passes, the client cancels, or the member stops. Only the thread that
-/// removes it from [Waiters] may complete it, so it completes at most once.
+/// A request that waits for its Raft entry to be committed and applied. The wait ends when the
+/// entry is applied, Raft drops the proposal, the timeout expires, the client cancels, or the
+/// member stops. Only the thread that removes the proposal from [Waiters] may complete it, so the
+/// callback runs at most once.
 public final class Proposal implements LocalProposals.PendingProposal, ProposalListener {
   private final Waiters waiters;
   private final @Nullable Command command;
   private final ProposalCallback callback;
   final long startNanos;
-  // Set before other threads can find the proposal in the waiters.
+  // The request ID. It is set before other threads can find this proposal in `waiters`.
   long id;
-  // The only term in which it may be proposed, or 0 for any term. Set before Raft receives it.
+  // The only term in which Raft may accept this proposal, or 0 for any term. The field is set
+  // before the proposal is passed to Raft.
   long onlyInTerm;
 
-  // Set before Raft receives the entry. The apply loop gets the entry from Raft, so it sees this.
+  // The encoded entry; empty for a membership change. The field is set before the entry is passed
+  // to Raft. The apply loop receives the entry from Raft later, so it sees the value.
   byte[] data = NO_DATA;
 
   private static final byte[] NO_DATA = new byte[0];
   private static final long UNKNOWN = Long.MAX_VALUE;
 
-  /// The term in which Raft accepted this proposal; 0 until then, and `UNKNOWN` once its outcome
-  /// cannot be determined. The Raft loop writes it and the apply loop reads it. It need not be
-  /// volatile, because the Raft loop passes on the entries of a later term only after this write.
+  /// The term in which Raft accepted this proposal; 0 until then. It is `UNKNOWN` after a snapshot
+  /// was installed that may include the entry.
+  ///
+  /// The Raft loop sets the term, and the apply loop reads it when it applies an entry of a later
+  /// term. The field need not be volatile, because the Raft loop passes that entry to the apply
+  /// loop only after it has set the field.
   private long term;
 
-  // Written by the caller, read by the Raft loop.
+  // Set by abandon() on the thread of its caller, and read by the Raft loop.
   private volatile boolean abandoned;
 
   Proposal(Waiters waiters, @Nullable Command command, ProposalCallback callback, long startNanos) {
@@ -48,13 +54,14 @@ public final class Proposal implements LocalProposals.PendingProposal, ProposalL
     waiters.remove(this);
   }
 
-  /// Like [#cancel], but if Raft has already accepted the proposal, the callback still receives the
-  /// result.
+  /// Withdraws this proposal if Raft has not accepted it yet. If Raft has accepted it, the callback
+  /// still receives the result, unlike after [#cancel].
   ///
-  /// @return true if Raft had not accepted the proposal; the callback is then not called
+  /// @return true if the proposal was withdrawn; the callback is then not called
   public boolean abandon() {
     abandoned = true;
-    // A stale read of `term` is harmless: the caller only stops waiting early.
+    // This thread may read a stale 0 from `term`. That is harmless: the call then acts like
+    // cancel(), and the entry may still be applied.
     return term == 0 && waiters.remove(this);
   }
 
@@ -70,41 +77,51 @@ public final class Proposal implements LocalProposals.PendingProposal, ProposalL
     refuse(RpcError.PROPOSAL_DROPPED.exception());
   }
 
+  /// Returns whether Raft may accept this proposal in `currentTerm`. If so, it also records
+  /// `currentTerm` as the proposal's term, for [#isLostIn].
+  ///
+  /// Returns false if the proposal has already ended. A proposal that was abandoned, or is
+  /// restricted to a different term, fails as dropped, and the result is also false.
   @Override
-  public boolean mayProposeIn(long present) {
+  public boolean mayProposeIn(long currentTerm) {
     if (!waiters.contains(this)) {
       return false;
     }
-    if (abandoned || (onlyInTerm != 0 && present != onlyInTerm)) {
+    if (abandoned || (onlyInTerm != 0 && currentTerm != onlyInTerm)) {
       dropped();
       return false;
     }
-    term = present;
+    term = currentTerm;
     return true;
   }
 
-  /// Clears the term before the proposal is submitted to Raft again. Runs on the apply loop.
+  /// Clears the recorded term, so that this proposal can be submitted to Raft again. Runs on the
+  /// apply loop.
   void resetTerm() {
     term = 0;
   }
 
-  /// Records that a snapshot may have covered the entry, so this member cannot know whether it was
-  /// applied. Runs on the apply loop.
+  /// Records that an installed snapshot may include this proposal's entry. The proposal must then
+  /// never be resubmitted, because its request could be applied twice. Does nothing if Raft has not
+  /// accepted the proposal yet. Runs on the apply loop.
   void outcomeUnknown() {
     if (term != 0) {
       term = UNKNOWN;
     }
   }
 
-  /// Returns whether this proposal can never be committed, given that an entry of term `begun` has
-  /// been applied and this proposal's entry has not. Runs on the apply loop.
-  boolean isLostIn(long begun) {
-    return term != 0 && term < begun;
+  /// Returns whether this proposal can never be committed, because Raft accepted it in a term
+  /// before `appliedTerm` and its entry has not been applied. Runs on the apply loop.
+  ///
+  /// @param appliedTerm the term of the entry that was just applied
+  boolean isLostIn(long appliedTerm) {
+    return term != 0 && term < appliedTerm;
   }
 
   @Override
   public @Nullable Command commandOf(byte[] entryData) {
-    // On the leader this is the same array. On a follower it is a copy that the leader sent back.
+    // On the leader, `entryData` is the same array as `data`. On a follower it is a copy that came
+    // from the leader, so the contents must be compared.
     return Arrays.equals(entryData, data) ? command : null;
   }
 

@@ -22,10 +22,12 @@ import java.util.function.LongFunction;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
-/// Submits requests to Raft and returns their results. Thread-safe, and never blocks.
+/// Submits requests to Raft, and passes the result of each request to its callback. Thread-safe,
+/// and never blocks.
 ///
-/// Admission control decides whether a client's request gets here. [Waiters] and Raft's queue are
-/// also bounded: if either is full, the request fails with `too many requests` and is not proposed.
+/// A client's request has already passed admission control when it reaches this class. In addition,
+/// [Waiters] and Raft's proposal queue are bounded: if either is full, the request fails with `too
+/// many requests` and is not proposed.
 public final class Proposer {
   /// @param maxRequestBytes the maximum size of an encoded entry (KV-118)
   /// @param timeoutNanos how long a proposal waits for its result (KV-25)
@@ -82,9 +84,10 @@ public final class Proposer {
     return propose(command, field, body, principal, 0, callback);
   }
 
-  /// Proposes a decision that this member has made as the leader of `term`. The proposal is dropped
-  /// if another term begins before it is in the log, because the next leader may have newer
-  /// information. For example, a lease may have been renewed in the meantime.
+  /// Proposes a request that this member has decided on as the leader of `term`, such as the
+  /// revocation of an expired lease. The proposal is dropped if another term begins before the
+  /// entry is in the log, because the next leader may have newer information. For example, the next
+  /// leader may have renewed the lease.
   public Proposal proposeAsLeader(
       Command command,
       int field,
@@ -119,7 +122,7 @@ public final class Proposer {
     return proposal;
   }
 
-  /// Proposes an internal request of this member, without a user.
+  /// Proposes a request that comes from this member itself, and therefore carries no user name.
   public Proposal propose(int field, MessageLite request, ProposalCallback callback) {
     return propose(null, field, request.toByteArray(), AuthInfo.NONE, callback);
   }
@@ -143,9 +146,10 @@ public final class Proposer {
   /// Resubmits the proposals that were lost in a leader change. Runs on the apply loop, after the
   /// first entry of `term` has been applied.
   ///
-  /// A proposal of an earlier term that has not been applied by then never will be: only the leader
-  /// of that term could append it, and its entry would precede this one. It is therefore safe to
-  /// propose it again, which saves the client a timeout with an unknown outcome.
+  /// A proposal that Raft accepted in an earlier term can only have an entry of that earlier term,
+  /// and all committed entries of earlier terms precede the first entry of `term`. So if the
+  /// proposal is still waiting, its entry will never be applied. Proposing it again is therefore
+  /// safe, and the client gets a result instead of a timeout.
   public void termBegan(long term) {
     waiters.forEach(
         proposal -> {
@@ -155,8 +159,8 @@ public final class Proposer {
         });
   }
 
-  /// Resubmits a proposal. A membership change is dropped instead and its caller decides whether to
-  /// retry, because the membership may have changed in the meantime.
+  /// Resubmits a proposal to Raft. A membership change fails as dropped instead, because the
+  /// membership may have changed in the meantime. The client then decides whether to retry.
   private void proposeAgain(Proposal proposal) {
     proposal.resetTerm();
     if (proposal.data.length == 0) {
@@ -167,8 +171,8 @@ public final class Proposer {
     }
   }
 
-  /// Raises the NOSPACE alarm for this member (KV-120, KV-122). Then it runs `then`, whether or not
-  /// the proposal has succeeded.
+  /// Proposes the NOSPACE alarm for this member (KV-120, KV-122). Runs `then` when the proposal has
+  /// ended, whether it succeeded or failed.
   public void raiseNoSpace(Runnable then) {
     AlarmRequest request = Commands.activateNoSpace(membership.self());
     var _ = propose(InternalRaftRequest.ALARM_FIELD_NUMBER, request, _ -> then.run());
@@ -191,7 +195,8 @@ public final class Proposer {
     if (!waiters.register(proposal)) {
       return RefusalReason.PROPOSAL_BACKLOG.exception();
     }
-    // stop() may have failed all waiters just before this one was registered.
+    // Check again: a concurrent stop() may have failed all waiting proposals just before this
+    // proposal was registered, and so missed it.
     if (stopped && waiters.remove(proposal)) {
       return RpcError.STOPPED.exception();
     }
@@ -260,7 +265,8 @@ public final class Proposer {
     waiters.forEach(proposal -> proposal.refuse(RpcError.STOPPED.exception()));
   }
 
-  /// Returns the number of this member's proposals that wait for their entry to be applied.
+  /// Returns the number of this member's proposals that are waiting for their entries to be
+  /// applied.
   public int pending() {
     return waiters.count();
   }

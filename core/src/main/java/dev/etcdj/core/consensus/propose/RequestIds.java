@@ -3,12 +3,12 @@ package dev.etcdj.core.consensus.propose;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.IntUnaryOperator;
 
-/// Generates the IDs by which a member recognizes its own requests (RAFT-124). An ID consists of 16
-/// bits of the member ID and a 48-bit counter.
+/// Generates the IDs by which a member recognizes its own requests (RAFT-124). An ID consists of
+/// the low 16 bits of the member ID and a 48-bit counter.
 ///
-/// The counter starts at a random value. If it started at the time, a member whose clock was set
-/// back could reuse an ID after a restart, and respond with the result or the read index of an old
-/// request.
+/// The counter starts at a random value, not at the current time. Otherwise a member whose clock
+/// was set back could reuse an ID after a restart, and give a new request the result or the read
+/// index of an old request.
 public final class RequestIds {
   private static final int SUFFIX_BITS = 48;
   private static final long SUFFIX_MASK = (1L << SUFFIX_BITS) - 1;
@@ -16,7 +16,7 @@ public final class RequestIds {
   private final long prefix;
   private final AtomicLong suffix;
 
-  /// @param randomInt returns a random number below its argument
+  /// @param randomInt given `n`, returns a random number from 0 to `n - 1`
   public RequestIds(long memberId, IntUnaryOperator randomInt) {
     int half = SUFFIX_BITS / 2;
     this.prefix = memberId << SUFFIX_BITS;

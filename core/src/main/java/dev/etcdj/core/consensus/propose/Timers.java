@@ -5,20 +5,21 @@ import java.util.PriorityQueue;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
-/// Runs short tasks on one thread, at or after their scheduled time. A component that needs a
-/// deadline for each request checks all its requests from one periodic task, so the number of tasks
-/// stays small.
+/// Runs short tasks on one thread, at or after their scheduled time. To keep the number of tasks
+/// small, proposals and reads do not schedule one timeout each. Instead, one periodic task checks
+/// all proposals, and another checks all reads.
 public final class Timers implements Agent {
   private static final int MAX_TASKS_PER_ITERATION = 64;
   private static final long MAX_ALIGNED_PERIOD_NANOS = 1_000_000_000L;
 
   private final LongSupplier nanoClock;
   private final Runnable wake;
-  // Guarded by its own monitor.
+  // `tasks` and `sequence` are guarded by `synchronized (tasks)`.
   private final PriorityQueue<Task> tasks = new PriorityQueue<>();
   private long sequence;
 
-  /// @param wake makes the runner call [#nanosUntilDue] again
+  /// @param wake wakes the timer thread when a new task is due before all others, so that the
+  ///     thread recomputes how long it may sleep
   public Timers(LongSupplier nanoClock, Runnable wake) {
     this.nanoClock = nanoClock;
     this.wake = wake;
@@ -36,7 +37,8 @@ public final class Timers implements Agent {
   }
 
   /// Runs `task` every `periodNanos`, starting one period from now. If the period is at most one
-  /// second, a later interval may be as short as half a period. Thread-safe.
+  /// second, the runs are aligned to multiples of the period, so the time between two runs may be
+  /// as short as half a period. Thread-safe.
   public Handle every(long periodNanos, Runnable task) {
     return add(periodNanos, periodNanos, task);
   }
@@ -95,9 +97,12 @@ public final class Timers implements Agent {
     }
   }
 
-  /// Returns the time of the next run. It counts from the current time, so that a task runs only
-  /// once after a pause. Frequent tasks are aligned to a multiple of their period so that they
-  /// share one wake-up, because wake-ups cause most of the CPU use of an idle member.
+  /// Returns the time at which a periodic task runs next. The period counts from `now`, so that a
+  /// task does not make up for the runs that it missed during a pause.
+  ///
+  /// A task with a period of at most one second is aligned to a multiple of its period. Several
+  /// tasks are then due together and need only one wake-up of the thread. This matters because
+  /// wake-ups cause most of the CPU use of an idle member.
   private static long nextRun(long now, long periodNanos) {
     if (periodNanos > MAX_ALIGNED_PERIOD_NANOS) {
       return now + periodNanos;

@@ -7,11 +7,12 @@ import java.util.concurrent.atomic.AtomicReferenceArray;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/// The proposals that wait for their entry to be applied, by request ID.
+/// Holds the proposals that are waiting for their entries to be applied, and finds them by request
+/// ID.
 ///
-/// The table is a lock-free ring of fixed size, which allocates nothing per proposal. IDs are
-/// sequential, and the low bits of an ID select its slot. If a slow request still occupies that
-/// slot, the ID is skipped.
+/// The table is a lock-free array of fixed size, and allocates nothing per proposal. IDs are
+/// sequential, and the low bits of an ID select its slot. If an older proposal still occupies that
+/// slot, the new proposal takes the next ID instead.
 public final class Waiters implements LocalProposals {
   private static final int MAX_PROBES = 64;
 
@@ -20,15 +21,16 @@ public final class Waiters implements LocalProposals {
   private final RequestIds ids;
   private final AtomicReferenceArray<@Nullable Proposal> slots;
 
-  /// For each block of slots, an upper bound on the number of occupied slots. It lets [#forEach]
-  /// skip empty blocks. A new leader's first writes wait for that scan (benchmark `failover`).
+  /// For each block of `BLOCK_SLOTS` slots, an upper bound on the number of occupied slots.
+  /// [#forEach] uses the bound to skip empty blocks. That scan must be fast, because it runs on the
+  /// apply loop after a leader change and delays the first writes (benchmark `failover`).
   private final AtomicIntegerArray occupied;
 
   private final AtomicInteger count = new AtomicInteger();
   private final int mask;
   private final ApplyTimeAverage applyTime = new ApplyTimeAverage();
 
-  /// @param capacity a power of two
+  /// @param capacity the maximum number of waiting proposals; must be a power of two
   public Waiters(RequestIds ids, int capacity) {
     if (Integer.bitCount(capacity) != 1) {
       throw new IllegalArgumentException("capacity " + capacity + " is no power of two");
@@ -39,9 +41,10 @@ public final class Waiters implements LocalProposals {
     this.mask = capacity - 1;
   }
 
-  /// Assigns an ID to `proposal` and stores it.
+  /// Assigns a request ID to `proposal` and stores the proposal.
   ///
-  /// @return false if too many proposals are waiting; the proposal is then not stored
+  /// @return false if no free slot was found in `MAX_PROBES` attempts; the proposal is then not
+  ///     stored
   boolean register(Proposal proposal) {
     for (int i = 0; i < MAX_PROBES; i++) {
       long id = ids.next();
@@ -98,7 +101,7 @@ public final class Waiters implements LocalProposals {
     return removed;
   }
 
-  /// Visits all waiting proposals. It may miss those that are registered during the scan.
+  /// Visits all waiting proposals. A proposal that is registered during the scan may be missed.
   void forEach(Consumer<Proposal> visitor) {
     for (int block = 0; block < occupied.length(); block++) {
       int end = occupied.get(block) == 0 ? 0 : Math.min(capacity(), (block + 1) * BLOCK_SLOTS);

@@ -1,16 +1,16 @@
-/// Submits requests to Raft as proposals, and returns the result of each applied entry to its
-/// caller.
+/// Submits requests to Raft as proposals, and returns the result of each applied entry to the code
+/// that proposed it.
 ///
-/// Read in this order: [Proposer], [Proposal], [Waiters] (the pending proposals by ID), [Timers].
+/// Read in this order: [Proposer], [Proposal], [Waiters] (the waiting proposals by ID), [Timers].
 ///
 /// | thread | does | passes work to |
 /// |---|---|---|
-/// | rpc-* | registers a waiter and encodes the entry | the queue of raft-loop |
-/// | apply-loop | removes the waiter of an applied entry | its callback |
-/// | timers | removes waiters that have timed out | their callbacks |
+/// | event loops | add a proposal to [Waiters] and encode its entry | the Raft loop's queue |
+/// | apply-loop | removes the proposal whose entry it applies | the proposal's callback |
+/// | timers | removes the proposals that have timed out | the proposals' callbacks |
 ///
-/// Invariants: a waiter is registered before Raft sees its proposal. The thread that removes the
-/// waiter completes the proposal, so it completes once.
+/// Invariants: a proposal is added to [Waiters] before Raft receives it. Only the thread that
+/// removes a proposal from [Waiters] completes it, so a proposal completes at most once.
 @NullMarked
 package dev.etcdj.core.consensus.propose;
 

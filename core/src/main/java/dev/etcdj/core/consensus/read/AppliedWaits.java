@@ -6,29 +6,31 @@ import java.util.PriorityQueue;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
-/// Runs callbacks when the applied index reaches a given index. While no callback waits, it costs
-/// the apply loop one volatile read each time the index advances. The queue has no limit, so each
-/// caller must limit its own number of waits.
+/// Runs callbacks when the applied index reaches a given Raft index. While no callback is waiting,
+/// the only cost for the apply loop is one volatile read each time the applied index advances. The
+/// queue of callbacks is unbounded, so each caller must limit how many callbacks it adds.
 public final class AppliedWaits {
   private static final long NONE = Long.MAX_VALUE;
 
   private record Wait(long index, Runnable ready) {}
 
   private final LongSupplier appliedIndex;
-  // Guarded by its own monitor.
+  // Guarded by `synchronized (waits)`.
   private final PriorityQueue<Wait> waits =
       new PriorityQueue<>((a, b) -> Long.compare(a.index, b.index));
-  // The lowest awaited index. It is written under the lock, and the apply loop reads it without the
-  // lock. A waiter writes it before reading the applied index, and the apply loop advances that
-  // index before reading this field, so at least one of them sees the other's write.
+  // The lowest Raft index for which a callback is waiting. It is written under the lock, and the
+  // apply loop reads it without the lock. No callback is missed: await() writes `lowest` and then
+  // reads the applied index, while the apply loop advances the applied index and then reads
+  // `lowest`. So at least one of the two threads sees the other's write.
   private volatile long lowest = NONE;
 
   public AppliedWaits(LongSupplier appliedIndex) {
     this.appliedIndex = appliedIndex;
   }
 
-  /// Runs `ready` once the applied index is at least `index`: either immediately on this thread, or
-  /// later on the apply loop.
+  /// Runs `ready` when the applied index is at least `index`. If that is already the case, `ready`
+  /// runs immediately on this thread. Otherwise it runs later, usually on the apply loop. The wait
+  /// has no timeout and cannot be cancelled.
   public void await(long index, Runnable ready) {
     if (appliedIndex.getAsLong() < index) {
       synchronized (waits) {
@@ -41,8 +43,8 @@ public final class AppliedWaits {
     }
   }
 
-  /// Runs the callbacks that wait for `index` or a lower index. The apply loop calls it whenever
-  /// the applied index advances.
+  /// Runs the callbacks that wait for `index` or a lower index. The apply loop calls this method
+  /// whenever the applied index advances.
   public void applied(long index) {
     if (lowest > index) {
       return;

@@ -7,13 +7,14 @@ import dev.etcdj.proto.status.RpcError;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 
-/// Waits until all entries that are currently committed have been applied, for at most one second
-/// (LIM-10). A member does so before it makes a decision from its local state.
+/// Waits until this member has applied all entries that it currently knows to be committed, for at
+/// most one second (LIM-10). A member uses this wait before it makes a decision from its local
+/// state, which might otherwise be out of date.
 public record CommittedWait(RaftHandle raft, AppliedWaits waits, Timers timers) {
   private static final long TIMEOUT_NANOS = 1_000_000_000L;
 
-  /// Runs exactly one of the callbacks: `applied` on this thread or the apply loop, or `onTimeout`
-  /// on the timer thread.
+  /// Starts the wait, and runs exactly one of the two callbacks. `applied` runs immediately on this
+  /// thread, or later, usually on the apply loop. `onTimeout` runs on the timer thread.
   public void await(Runnable applied, Consumer<EtcdException> onTimeout) {
     AtomicBoolean completed = new AtomicBoolean();
     Timers.Handle timer =

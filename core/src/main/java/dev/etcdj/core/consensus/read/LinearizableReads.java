@@ -24,21 +24,25 @@ import java.util.concurrent.atomic.LongAdder;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
-/// Delays reads until serving them from the local store is linearizable (RAFT-130..135). A
-/// ReadIndex round obtains a commit index that a quorum has confirmed, and the reads then wait
-/// until that index is applied. One round is in flight at a time. All reads that arrived before it
-/// started share it.
+/// Delays reads until serving them from the local store is linearizable (RAFT-130..135).
 ///
-/// In a single-member cluster, a read wakes no thread. Otherwise it wakes the Raft loop (once per
-/// round), and the caller's thread when the response arrives.
+/// Reads are batched into rounds. A round uses Raft's ReadIndex to obtain the read index: a commit
+/// index that the leader has confirmed. The reads of the round then wait until this member has
+/// applied that index. Only one round at a time waits for its read index; reads that arrive
+/// meanwhile form the next round. The leader of a single-member cluster needs no round.
 ///
-/// Thread-safe. No other lock is taken while this object's lock is held, and callbacks run outside
-/// it.
+/// The timeout and [#stop] end only the wait for the read index. The wait for the applied index
+/// ends only when the apply loop reaches that index.
+///
+/// Thread-safe. No other lock is taken while this object's lock is held, and callbacks run without
+/// the lock.
 public final class LinearizableReads {
-  /// @param retryNanos how long a round waits for a response before it sends a new request
-  ///     (RAFT-132)
-  /// @param timeoutNanos how long a round may take before it fails (RAFT-134)
-  /// @param maxWaiting the maximum number of waiting reads; more fail with "too many requests"
+  /// @param retryNanos how long a round (a batch of reads) waits for a ReadIndex response before it
+  ///     sends a new request (RAFT-132)
+  /// @param timeoutNanos how long a round waits for its read index in total before its reads fail
+  ///     (RAFT-134)
+  /// @param maxWaiting the maximum number of waiting reads; further reads fail with "too many
+  ///     requests"
   public record Limits(long retryNanos, long timeoutNanos, int maxWaiting) {}
 
   private static final long CHECK_INTERVAL_NANOS = 100_000_000L;
@@ -60,13 +64,15 @@ public final class LinearizableReads {
   private int outstanding;
   private boolean stopped;
 
-  /// One ReadIndex round. It may send several requests, each with a new ID.
+  /// A batch of reads that share one read index. To obtain that index, the round may send several
+  /// ReadIndex requests, each with a new ID.
   private static final class Round {
     final List<ReadCallback> reads;
     final long startNanos;
-    // The number of leader changes when the first request in `requestIds` was sent.
+    // The value of `RaftView.leaderChanges()` when the first request in `requestIds` was sent.
     long leaderChanges;
-    // Only responses to these IDs are accepted. Each ID is 8 bytes, big-endian.
+    // The IDs of the ReadIndex requests whose responses this round accepts. Each ID is 8 bytes,
+    // big-endian.
     final Set<Bytes> requestIds = new HashSet<>();
     long lastRequestNanos;
 
@@ -97,7 +103,8 @@ public final class LinearizableReads {
     }
   }
 
-  /// Schedules the periodic task that retries rounds and times them out.
+  /// Schedules the periodic task that retries unanswered ReadIndex requests and times out their
+  /// reads.
   public void start(Timers timers) {
     timers.every(CHECK_INTERVAL_NANOS, this::check);
   }
@@ -121,10 +128,11 @@ public final class LinearizableReads {
     return result;
   }
 
-  /// Calls `read` once, immediately or later. There is no cancellation: a caller that gives up
-  /// ignores the callback. Thread-safe.
+  /// Calls `read.ready()` when a read from the local store is linearizable, or `read.failed()` if
+  /// that cannot be confirmed. The call may happen immediately or later. The wait cannot be
+  /// cancelled: a caller that gives up must ignore the callback. Thread-safe.
   public void await(ReadCallback read) {
-    if (isOnlyVoter()) {
+    if (isSingleMemberLeader()) {
       counter(ReadConfirmation.SINGLE_VOTER).increment();
       read.ready();
       return;
@@ -145,19 +153,19 @@ public final class LinearizableReads {
     if (refusal != null) {
       read.failed(refusal);
     } else if (requestId != null) {
-      // A full inbox has the same effect as a lost message: the round retries.
+      // If the Raft loop's queue is full, the request is lost, and check() sends it again later.
       var _ = raft.readIndex(requestId);
     }
   }
 
-  /// Returns whether a read can skip ReadIndex, because no other member can have committed
-  /// anything. This member must be the only member and the leader, and must have applied an entry
-  /// of its term. It has then applied every write that earlier leaders acknowledged, and it applies
-  /// its own writes before it acknowledges them.
+  /// Returns whether a read can skip ReadIndex. That requires that this member is the leader, is
+  /// the only member (a learner also counts as a member), and has applied an entry of its current
+  /// term. The store then contains every acknowledged write: the writes of earlier terms precede
+  /// that entry, and this member applies its own writes before it acknowledges them.
   ///
-  /// The view is read before the applied term, because a new view is published before this member
-  /// acts as the leader of a later term.
-  private boolean isOnlyVoter() {
+  /// `raft.view()` must be read before `appliedTerm`. The Raft loop publishes a new [RaftView]
+  /// before this member acts as the leader of a later term.
+  private boolean isSingleMemberLeader() {
     RaftView view = raft.view();
     if (!view.isLeader() || appliedTerm.getAsLong() != view.term()) {
       return false;
@@ -180,9 +188,13 @@ public final class LinearizableReads {
     return id;
   }
 
-  /// Handles a ReadIndex response. Runs on the Raft loop, after the loop has published the view of
-  /// the same iteration.
+  /// Handles a ReadIndex response: the reads of the current round stop waiting for the leader, and
+  /// start waiting for the read index to be applied. Ignores a response that does not belong to the
+  /// current round. Runs on the Raft loop, after the loop has updated `raft.view()`.
   public void onReadState(ReadState state) {
+    // A response to a request from before a leader change must be ignored. Checking for a change
+    // here ensures that, even if this class has not been notified of the change yet. If the leader
+    // is the same, the call does nothing.
     leaderChanged();
     Round answered;
     Bytes requestId;
@@ -201,6 +213,8 @@ public final class LinearizableReads {
     if (!quorumOnly.isEmpty()) {
       release(quorumOnly);
     }
+    // Only the apply loop ends this wait; neither the timeout nor stop() does. Until then, the
+    // reads count against `maxWaiting`.
     appliedWaits.await(state.index(), () -> release(answered.reads));
   }
 
@@ -219,18 +233,23 @@ public final class LinearizableReads {
     outstanding -= reads.size();
   }
 
-  /// Ends the current round, and starts the next one if reads are waiting.
+  /// Ends the current ReadIndex round. If more reads have arrived in the meantime, starts the next
+  /// round for them.
   ///
-  /// @return the request ID of the next round, or null if none was started
+  /// @return the ID of the ReadIndex request that the caller must send for the next round, or null
+  ///     if no round was started
   private @Nullable Bytes endRound() {
     round = null;
     return waiting.isEmpty() ? null : beginRound();
   }
 
-  /// Sends the current round's request again after a leader change (RAFT-133), and ignores
-  /// responses to its earlier requests. The reads do not fail: a waiting read has changed nothing,
-  /// and its client would only have to retry. Runs on the Raft loop, after the loop has published
-  /// the view.
+  /// Sends a new ReadIndex request if the leader has changed since the pending requests were sent
+  /// (RAFT-133). Responses to those earlier requests are then ignored. Does nothing if no request
+  /// is pending or the leader is the same. Runs on the Raft loop, after the loop has updated
+  /// `raft.view()`.
+  ///
+  /// The waiting reads do not fail. A read changes nothing, so retrying here is safe and saves the
+  /// client a retry.
   public void leaderChanged() {
     long changes = raft.view().leaderChanges();
     Bytes requestId;
@@ -246,9 +265,9 @@ public final class LinearizableReads {
     var _ = raft.readIndex(requestId);
   }
 
-  /// Sends the current round's request again when a leader has committed its first entry
-  /// (RAFT-132). Raft may have delayed the request until then, or the previous leader may have lost
-  /// it. Runs on the apply loop.
+  /// If reads are waiting for a read index, sends a new ReadIndex request (RAFT-132). Runs on the
+  /// apply loop, after the first entry of a new leader has been applied. The earlier request may
+  /// have been lost with the previous leader, or delayed by Raft until that entry was committed.
   public void termBegan() {
     Bytes requestId;
     synchronized (this) {
@@ -259,7 +278,8 @@ public final class LinearizableReads {
     }
   }
 
-  /// Fails the current round if it has timed out, and retries a request whose response is overdue.
+  /// Fails the reads that have waited `timeoutNanos` for their read index. Sends a new ReadIndex
+  /// request if the last request has had no response for `retryNanos`. Runs on the timer thread.
   void check() {
     long now = nanoClock.getAsLong();
     failRoundIf(current -> now - current.startNanos >= limits.timeoutNanos(), RpcError.TIMEOUT);
@@ -298,7 +318,8 @@ public final class LinearizableReads {
     ended.reads.forEach(read -> read.failed(error));
   }
 
-  /// Fails all reads that wait for a read index, and all later reads.
+  /// Fails all reads that are waiting for a read index, and all later reads that need one. Reads
+  /// that already have their read index keep waiting for it to be applied.
   public void stop() {
     List<ReadCallback> all;
     synchronized (this) {
@@ -323,13 +344,13 @@ public final class LinearizableReads {
     return Objects.requireNonNull(confirmed.get(method));
   }
 
-  /// Returns the number of failed rounds, for metrics.
+  /// Returns how often a batch of reads timed out while waiting for its read index, for metrics.
   public long failedTotal() {
     return failed.sum();
   }
 
-  /// Returns the number of requests that were sent again because the response was late, for
-  /// metrics.
+  /// Returns the number of ReadIndex requests that were sent again because the response was late,
+  /// for metrics.
   public long slowTotal() {
     return slow.sum();
   }

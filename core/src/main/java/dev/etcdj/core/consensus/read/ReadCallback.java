@@ -2,8 +2,8 @@ package dev.etcdj.core.consensus.read;
 
 import dev.etcdj.proto.status.EtcdException;
 
-/// Receives the outcome of the wait that precedes a linearizable read. One method is called, once,
-/// on any thread. It must be fast and must not block.
+/// Is notified when a linearizable read may be served, or has failed. Either [#ready] or [#failed]
+/// is called, once, on any thread. Both methods must be fast and must not block.
 public interface ReadCallback {
   /// Signals that the read may be served from the local store.
   void ready();
@@ -11,8 +11,9 @@ public interface ReadCallback {
   /// Signals that the read has failed and must not be served.
   void failed(EtcdException cause);
 
-  /// Returns false if the caller needs only the quorum's confirmation. [#ready] is then called
-  /// without waiting for the read index to be applied.
+  /// Returns whether the caller will read the store. A caller that only needs a quorum to confirm
+  /// the leader returns false. [#ready] is then called without waiting for the read index to be
+  /// applied.
   default boolean readsStore() {
     return true;
   }

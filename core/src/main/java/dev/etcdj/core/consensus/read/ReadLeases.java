@@ -3,22 +3,26 @@ package dev.etcdj.core.consensus.read;
 import dev.etcdj.raft.RaftConfig;
 import java.util.function.LongSupplier;
 
-/// Chooses the durations for lease-based reads (ADR 36). A leader's lease consists of its
-/// followers' promises not to vote for a certain time.
+/// Chooses the durations for lease-based reads (ADR 36). After each heartbeat, a follower promises
+/// not to vote in an election for a certain time. While a quorum has made that promise, the leader
+/// holds a lease, and can confirm reads without contacting the followers.
 public final class ReadLeases {
-  /// The length of a promise. The lease survives one lost heartbeat, and expires before the
-  /// shortest allowed election timeout, which is five heartbeats.
+  /// How long a follower promises not to vote, in heartbeat intervals. With three intervals, the
+  /// leader's lease survives one lost heartbeat, and expires before the shortest allowed election
+  /// timeout, which is five intervals.
   private static final int PROMISE_HEARTBEATS = 3;
 
-  /// This limit is part of the protocol. A member does not vote for this long after it starts,
-  /// because it does not know which settings or release it ran with before.
+  /// The longest time for which a follower may promise not to vote. All releases must use the same
+  /// value: a restarted member does not know what it promised before the restart, so it does not
+  /// vote for this long after it starts.
   private static final long MAX_PROMISE_NANOS = 500_000_000L;
 
   private ReadLeases() {}
 
-  /// Returns Raft's settings for a member that starts now.
+  /// Returns Raft's settings for lease-based reads, for a member that is starting.
   ///
-  /// @param firstStart whether the member has never acknowledged entries, and so made no promise
+  /// @param firstStart whether the member has never acknowledged entries. Such a member cannot have
+  ///     promised a leader not to vote, so it may vote immediately.
   public static RaftConfig.Lease of(
       boolean enabled, long heartbeatNanos, LongSupplier nanoClock, boolean firstStart) {
     long promiseNanos = Math.min(PROMISE_HEARTBEATS * heartbeatNanos, MAX_PROMISE_NANOS);

@@ -1,17 +1,18 @@
 /// Makes reads linearizable with Raft's ReadIndex.
 ///
-/// Read in this order: [LinearizableReads] (one ReadIndex round serves many reads), [AppliedWaits]
-/// (waits until an index is applied), [CommittedWait] (waits until the commit index is applied),
-/// [ReadLeases] (the durations for lease-based reads).
+/// Read in this order: [LinearizableReads] (one ReadIndex request serves a batch of reads),
+/// [AppliedWaits] (waits until a Raft index is applied), [CommittedWait] (waits until the commit
+/// index is applied), [ReadLeases] (the durations for lease-based reads).
 ///
 /// | thread | does |
 /// |---|---|
-/// | rpc-* | adds a read to the next round, and starts the round if none is running |
-/// | raft-loop | delivers read indexes and leader changes |
-/// | apply-loop | releases the reads whose index is applied |
-/// | timers | retries rounds and times them out |
+/// | event loops | queue a read, and send a ReadIndex request if none is pending |
+/// | raft-loop | delivers ReadIndex responses and reports leader changes |
+/// | apply-loop | lets reads proceed when their read index is applied |
+/// | timers | retries ReadIndex requests and times out their reads |
 ///
-/// Lock order: the two locks of this package are never held together. Callbacks run outside them.
+/// Lock order: the locks of [LinearizableReads] and [AppliedWaits] are never held together.
+/// Callbacks run without either lock.
 @NullMarked
 package dev.etcdj.core.consensus.read;
 

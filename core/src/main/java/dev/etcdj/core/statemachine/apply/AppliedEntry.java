@@ -5,7 +5,8 @@ import dev.etcdj.raft.log.Bytes;
 
 /// An applied entry, as it is passed to an [ApplyListener].
 ///
-/// @param requestField the field number of its request in `InternalRaftRequest`
+/// @param requestField the field number of the entry's request in `InternalRaftRequest`
 /// @param data the encoded `InternalRaftRequest`
-/// @param success false if the entry was refused, or if it was executed but exceeded the quota
+/// @param success false if the request was refused, or if it was executed but exceeded the storage
+///     quota
 public record AppliedEntry(int requestField, Bytes data, ApplyResult result, boolean success) {}

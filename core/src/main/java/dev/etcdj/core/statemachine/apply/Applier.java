@@ -29,11 +29,11 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
-/// Applies each committed entry exactly once, in index order (RAFT-120). If this member proposed
-/// the entry, it also completes the waiting proposal. The getters for the index and the terms are
-/// thread-safe.
+/// Applies each committed entry exactly once, in log order (RAFT-120). If this member proposed the
+/// entry, the applier also completes the waiting proposal. [#appliedIndex], [#appliedTerm] and
+/// [#headerTerm] are thread-safe.
 ///
-/// Invariant: applied index = the backend's consistent index.
+/// Invariant: the applied index equals the backend's consistent index.
 @OwnedBy("apply-loop")
 public final class Applier {
   private final ReplicatedState state;
@@ -46,10 +46,11 @@ public final class Applier {
   private final CommandExecutor executor;
   private final AgentGuard guard = new AgentGuard("apply-loop");
 
-  /// The compaction that wakes the apply loop when it completes.
+  /// The running compaction of the key-value store for which [#idleStep] has registered a wake-up.
+  /// The field prevents a second registration for the same compaction.
   private @Nullable CompletableFuture<Void> awaitedCompaction;
 
-  // Written by the apply loop, read by proposers and readers.
+  // The apply loop writes these fields, and the threads that serve requests read them.
   private volatile long appliedIndex;
   private volatile long appliedTerm;
   private volatile long headerTerm;
@@ -61,8 +62,9 @@ public final class Applier {
     CompletableFuture<ConfState> applyConfChange(ConfChange change);
   }
 
-  /// @param termBegan receives the term of each applied empty entry, with which a leader starts its
-  ///     term (RAFT-122, RAFT-132). It runs on the apply loop and must not block.
+  /// @param termBegan is called with the term of each empty entry that is applied. A new leader
+  ///     appends an empty entry at the start of its term (RAFT-122, RAFT-132). The callback runs on
+  ///     the apply loop and must not block.
   public Applier(
       ReplicatedState state,
       ConfChangeApplier raft,
@@ -90,12 +92,13 @@ public final class Applier {
     executor.resume(appliedIndex);
   }
 
-  /// The guard that [ApplyLoop] enters before it calls this class.
+  /// Returns the guard which asserts that only the apply loop calls this class. [ApplyLoop] enters
+  /// the guard for each iteration.
   AgentGuard guard() {
     return guard;
   }
 
-  /// Continues from a snapshot that has just been installed in the store.
+  /// Reloads the applied index and term from the store, after `snapshot` was installed there.
   void snapshotInstalled(Snapshot snapshot) {
     guard.check();
     proposals.entriesSkipped();
@@ -108,13 +111,14 @@ public final class Applier {
     headerTerm = appliedTerm;
   }
 
-  /// The write-set checksums of the entries that this member has applied. Only the apply loop may
-  /// use them.
+  /// Returns the checksums of the writes that the applied entries made on this member. Only the
+  /// apply loop may use the returned object.
   public WriteSetChecksums writeSetChecksums() {
     return executor.writeSetChecksums();
   }
 
-  /// The index of the last applied entry, whose writes are visible to readers. Thread-safe.
+  /// The Raft index of the last applied entry. The writes of that entry are visible to readers.
+  /// Thread-safe.
   public long appliedIndex() {
     return appliedIndex;
   }
@@ -133,9 +137,9 @@ public final class Applier {
   /// Applies one entry. An entry at or below the applied index is skipped, because the backend
   /// already contains its writes.
   ///
-  /// @param times the timestamps of the batch in which the entry was committed
-  /// @return null if the entry is done; for a configuration change, a future that must complete
-  ///     before the caller calls [#finishConfChange]
+  /// @param times when the entry's batch was appended, synced and committed
+  /// @return null if the entry was applied or skipped. For a configuration change, a future: the
+  ///     caller must wait for it, and then call [#finishConfChange].
   @Nullable CompletableFuture<ConfState> apply(Entry entry, EntryTimes times) {
     guard.check();
     if (entry.index() <= appliedIndex) {
@@ -156,8 +160,8 @@ public final class Applier {
     return null;
   }
 
-  /// Whether `entry` touches only a few keys and can be applied without waiting for a backend
-  /// commit.
+  /// Returns whether `entry` is cheap enough to be applied inline on the `wal-sync` thread: it
+  /// touches only a few keys, and applying it does not wait for a backend commit.
   boolean isQuick(Entry entry) {
     return SmallEntries.isSmall(entry) && state.backend().hasRoom();
   }
@@ -212,8 +216,9 @@ public final class Applier {
     }
   }
 
-  /// Handles an entry that was executed although it exceeded the quota: raises NOSPACE, then
-  /// returns that error to the client (KV-122).
+  /// Handles an entry that was executed although it exceeded the storage quota (KV-122). Raises the
+  /// NOSPACE alarm if necessary. Then, if this member proposed the entry, returns a NOSPACE error
+  /// to the client.
   private void reportOverQuota(long cost, LocalProposals.@Nullable PendingProposal proposal) {
     space.refuse(
         cost,
@@ -224,10 +229,12 @@ public final class Applier {
         });
   }
 
-  /// Does one step of the index compaction, which is deferred until there is nothing to apply.
+  /// Removes some compacted revisions from the in-memory key index. The apply loop calls this
+  /// method when it has no entries to apply.
   ///
-  /// @param wake runs when the current compaction finishes, because that creates more of this work
-  /// @return whether work remains
+  /// @param wake runs when the store's current compaction finishes, because the key index then has
+  ///     more revisions to remove
+  /// @return whether more revisions remain to be removed
   boolean idleStep(Runnable wake) {
     CompletableFuture<Void> compaction = state.kv().compactionIdle();
     if (!compaction.isDone() && !compaction.equals(awaitedCompaction)) {
@@ -244,7 +251,8 @@ public final class Applier {
 
   private @Nullable PendingConfChange pendingConfChange;
 
-  /// Callbacks that complete the proposals of the configuration changes in the current task.
+  /// The callbacks that complete the proposals of applied configuration changes. They run when the
+  /// whole [ApplyTask] has been applied.
   private final List<Runnable> confChangeCompletions = new ArrayList<>();
 
   private CompletableFuture<ConfState> beginConfChange(Entry entry) {
@@ -270,9 +278,9 @@ public final class Applier {
     }
   }
 
-  /// Completes the proposals of configuration changes. Call it after Raft was notified that the
-  /// current task is applied, because until then Raft would drop the client's next change
-  /// (CLUS-63).
+  /// Completes the proposals of the configuration changes that have been applied. Call this method
+  /// only after Raft was notified that the current [ApplyTask] is applied. Until then Raft
+  /// considers a change to be in progress, and would drop the client's next change (CLUS-63).
   void completeConfChangeProposals() {
     confChangeCompletions.forEach(Runnable::run);
     confChangeCompletions.clear();

@@ -17,54 +17,60 @@ import java.util.function.Function;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
-/// Takes committed entries from a bounded queue and applies a limited number of them per iteration.
+/// Takes committed entries and snapshots from a bounded queue, and applies them in order. One
+/// iteration applies a limited number of entries.
 ///
-/// Any failure here stops the member, because continuing would let members diverge. The first
-/// failure is thrown to the agent's runner, and every later iteration throws too.
+/// Any failure in this loop stops the member, because continuing would let the members' states
+/// diverge. The iteration that fails throws the exception to its caller, and every later iteration
+/// throws too.
 public final class ApplyLoop implements Agent {
   private static final int ENTRIES_PER_ITERATION = 256;
-  private static final int MAX_BORROWED_ENTRIES = 16;
+  private static final int MAX_INLINE_ENTRIES = 16;
 
   private final Applier applier;
   private final SnapshotInstaller installer;
   private final BooleanSupplier mayApply;
   private final Runnable wake;
   private final ArrayBlockingQueue<ApplyTask> tasks;
-  private final Queue<Runnable> boundaryTasks = new ConcurrentLinkedQueue<>();
+  private final Queue<Runnable> betweenEntryTasks = new ConcurrentLinkedQueue<>();
   private final List<LongConsumer> listeners = new CopyOnWriteArrayList<>();
 
   private Consumer<Entry> entryListener = _ -> {};
 
-  /// The task that is being applied. `next` is the position of its next entry, and
-  /// `pendingConfChange` is the configuration change that it waits for.
+  /// The task that is being applied, or null between tasks.
   @OwnedBy("apply-loop")
   private @Nullable ApplyTask current;
 
+  /// The position of the next entry to apply, in the entry list of `current`.
   @OwnedBy("apply-loop")
   private int next;
 
+  /// Completes when Raft has applied the configuration change at position `next`. Null if the loop
+  /// is not waiting for a configuration change.
   @OwnedBy("apply-loop")
   private @Nullable CompletableFuture<ConfState> pendingConfChange;
 
   @OwnedBy("apply-loop")
   private @Nullable Throwable failure;
 
-  /// Whether a shutdown aborted a snapshot install, so that the store holds only part of the
-  /// snapshot.
+  /// Whether a shutdown aborted the installation of a snapshot. The store then holds only part of
+  /// the snapshot, so the loop applies nothing more.
   @OwnedBy("apply-loop")
   private boolean installAborted;
 
-  /// Whether an iteration on a borrowed thread has left slow work for this loop's own thread.
+  /// Whether the loop, while it ran inline on the `wal-sync` thread, found slow work that only the
+  /// `apply-loop` thread may do.
   @OwnedBy("apply-loop")
   private boolean needsOwnThread;
 
-  /// Written by the apply loop, read when metrics are scraped.
+  /// Whether a snapshot is being installed. The apply loop writes the field, and the thread that
+  /// serves metrics reads it.
   private volatile boolean installing;
 
-  /// @param mayApply whether the store can accept an entry's writes. While it returns false,
-  ///     entries stay queued, and the loop calls it again at each wake-up.
-  /// @param queueCapacity the maximum number of queued tasks; [#offer] refuses more
-  /// @param wake notifies the runner that there is work
+  /// @param mayApply returns whether the store can accept another entry's writes. While it returns
+  ///     false, entries stay queued, and the loop checks again at each wake-up.
+  /// @param queueCapacity the maximum number of queued tasks; [#offer] refuses further tasks
+  /// @param wake wakes the thread of this loop when there is new work
   public ApplyLoop(
       Applier applier,
       SnapshotInstaller installer,
@@ -78,10 +84,10 @@ public final class ApplyLoop implements Agent {
     this.tasks = new ArrayBlockingQueue<>(queueCapacity);
   }
 
-  /// Adds a task to the end of the queue. Only the Raft loop may call it.
+  /// Adds a task to the end of the queue. Only the Raft loop may call this method.
   ///
-  /// @return false if the queue is full and the task was not added; offer it again after the `done`
-  ///     callback of an earlier task has run
+  /// @return false if the queue is full and the task was not added; offer the task again after the
+  ///     `done` callback of an earlier task has run
   public boolean offer(ApplyTask task) {
     boolean added = tasks.offer(task);
     if (added) {
@@ -96,18 +102,19 @@ public final class ApplyLoop implements Agent {
     listeners.add(listener);
   }
 
-  /// Sets the listener that receives each entry after it is applied. After a restart it also
-  /// receives entries that the store already contained. The listener runs on the apply loop, so it
-  /// must be cheap and must not block. Call this before the loop starts.
+  /// Sets the listener that receives each entry after the entry is applied. After a restart, the
+  /// listener also receives the replayed entries that the store already contained. The listener
+  /// runs on the apply loop, so it must be cheap and must not block. Call this method before the
+  /// loop starts.
   public void onEntry(Consumer<Entry> listener) {
     entryListener = listener;
   }
 
-  /// Runs `task` on the apply loop between two entries, so that it sees the state exactly as of the
-  /// [AppliedPoint] that it receives. Thread-safe.
+  /// Runs `task` on the apply loop between two entries. The task receives the index and term of the
+  /// last applied entry, and sees the state exactly as that entry left it. Thread-safe.
   public <T> CompletableFuture<T> atBoundary(Function<AppliedPoint, T> task) {
     CompletableFuture<T> result = new CompletableFuture<>();
-    boundaryTasks.add(
+    betweenEntryTasks.add(
         () -> {
           try {
             result.complete(
@@ -130,9 +137,9 @@ public final class ApplyLoop implements Agent {
     return needsOwnThread;
   }
 
-  /// Applies only small batches of small entries, because the borrowed thread is `wal-sync`. While
-  /// that thread runs here, nothing becomes durable: the member can neither vote nor acknowledge
-  /// entries, and its disk appears to be stalled.
+  /// Runs one iteration inline on the `wal-sync` thread, and applies only small batches of small
+  /// entries. The work must be short, because that thread cannot sync the WAL in the meantime.
+  /// Without syncs the member can neither vote nor acknowledge entries, as if its disk had stalled.
   @Override
   public boolean doShortWork() {
     return runGuarded(true);
@@ -144,7 +151,7 @@ public final class ApplyLoop implements Agent {
     return runGuarded(false);
   }
 
-  private boolean runGuarded(boolean borrowed) {
+  private boolean runGuarded(boolean runsInline) {
     if (failure != null) {
       throw new InvariantViolation("apply has failed: " + failure);
     }
@@ -153,7 +160,7 @@ public final class ApplyLoop implements Agent {
     }
     applier.guard().enter();
     try {
-      return runOnce(borrowed);
+      return runOnce(runsInline);
     } catch (RuntimeException | Error e) {
       failure = e;
       throw e;
@@ -162,8 +169,8 @@ public final class ApplyLoop implements Agent {
     }
   }
 
-  private boolean runOnce(boolean borrowed) {
-    if (borrowed && (pendingConfChange != null || !boundaryTasks.isEmpty())) {
+  private boolean runOnce(boolean runsInline) {
+    if (runsInline && (pendingConfChange != null || !betweenEntryTasks.isEmpty())) {
       needsOwnThread = true;
       return true;
     }
@@ -181,7 +188,7 @@ public final class ApplyLoop implements Agent {
       notifyListeners();
       return true;
     }
-    boolean worked = !borrowed && runBoundaryTasks();
+    boolean worked = !runsInline && runBetweenEntryTasks();
     if (!mayApply.getAsBoolean()) {
       return worked;
     }
@@ -191,28 +198,28 @@ public final class ApplyLoop implements Agent {
     }
     current = task;
     switch (task) {
-      case ApplyTask.Entries entries -> applyEntries(entries, borrowed);
-      case ApplyTask.Install _ when borrowed -> needsOwnThread = true;
+      case ApplyTask.Entries entries -> applyEntries(entries, runsInline);
+      case ApplyTask.Install _ when runsInline -> needsOwnThread = true;
       case ApplyTask.Install install -> install(install);
     }
     return true;
   }
 
-  private boolean runBoundaryTasks() {
+  private boolean runBetweenEntryTasks() {
     boolean ran = false;
-    for (Runnable task = boundaryTasks.poll(); task != null; task = boundaryTasks.poll()) {
+    for (Runnable task = betweenEntryTasks.poll(); task != null; task = betweenEntryTasks.poll()) {
       task.run();
       ran = true;
     }
     return ran;
   }
 
-  private void applyEntries(ApplyTask.Entries task, boolean borrowed) {
+  private void applyEntries(ApplyTask.Entries task, boolean runsInline) {
     List<Entry> entries = task.entries();
     int end = Math.min(entries.size(), next + ENTRIES_PER_ITERATION);
     while (next < end && mayApply.getAsBoolean()) {
-      if (borrowed
-          && (entries.size() > MAX_BORROWED_ENTRIES || !applier.isQuick(entries.get(next)))) {
+      if (runsInline
+          && (entries.size() > MAX_INLINE_ENTRIES || !applier.isQuick(entries.get(next)))) {
         needsOwnThread = true;
         break;
       }

@@ -9,10 +9,10 @@ import java.util.List;
 public sealed interface ApplyTask {
   /// Contiguous committed entries that are durable on this member.
   ///
-  /// @param times the timestamps of the last entry
+  /// @param times when the last entry was appended, synced and committed
   record Entries(List<Entry> entries, EntryTimes times, Runnable done) implements ApplyTask {}
 
-  /// A snapshot from the leader that replaces the store's contents. It is already durable next to
-  /// the store.
+  /// A snapshot from the leader that replaces the store's contents. The snapshot's data has already
+  /// been saved durably on this member's disk.
   record Install(Snapshot snapshot, Runnable done) implements ApplyTask {}
 }

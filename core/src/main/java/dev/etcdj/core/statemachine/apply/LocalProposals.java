@@ -11,8 +11,8 @@ public interface LocalProposals {
   /// caller must complete the proposal.
   @Nullable PendingProposal take(long id);
 
-  /// Called when a snapshot was installed. It may cover the entries of waiting proposals, which
-  /// this member then never applies.
+  /// Called after a snapshot was installed. The snapshot may include the entries of waiting
+  /// proposals. This member never applies those entries itself, so it cannot learn their results.
   void entriesSkipped();
 
   /// Records how long it took to apply an entry, regardless of which member proposed it.
@@ -20,14 +20,16 @@ public interface LocalProposals {
 
   /// A proposal that waits for its result.
   interface PendingProposal {
-    /// Returns the command that `entryData` encodes if the proposal already has it, which saves
-    /// decoding. Otherwise returns null.
+    /// Returns the already decoded command of this proposal, so that the apply loop need not decode
+    /// `entryData`. Returns null if the proposal has no decoded command, or if `entryData` differs
+    /// from the data that was proposed.
     @Nullable Command commandOf(byte[] entryData);
 
-    /// The time of the proposal, in nanoseconds of the member's monotonic clock.
+    /// The time at which the proposal was made, in nanoseconds of the member's monotonic clock.
     long proposedNanos();
 
-    /// The callback that receives the result. Listeners use it to find the client's call.
+    /// The callback that receives the result. For a client's request, the callback is the object
+    /// that represents the call, so an [ApplyListener] can use it to find the call.
     Object callback();
 
     /// Completes the proposal with `result`.
