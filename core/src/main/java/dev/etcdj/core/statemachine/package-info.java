@@ -1,11 +1,12 @@
 /// Holds the replicated state and applies committed log entries to it.
 ///
-/// Read in this order: `state` (keys, leases, members, alarms and users), `apply` (the apply loop),
-/// `wire` (the encoding of entries and responses), `auth` (permission checks), `space` (the quota,
-/// and checks of disk space and memory).
+/// Read the subpackages in this order: `state` (keys, leases, members, alarms and users), `apply`
+/// (the apply loop), `wire` (the encoding of entries and responses), `auth` (permission checks),
+/// `space` (the storage quota, and checks of disk space and memory).
 ///
-/// Only `apply-loop` changes the state, and other threads read it. Every member must get the same
-/// result from an entry, so applying it uses no clock, randomness or network.
+/// Only the thread `apply-loop` changes the state; other threads only read. Every member must get
+/// the same result from an entry, so the code that executes an entry uses no clock, randomness or
+/// network.
 @NullMarked
 package dev.etcdj.core.statemachine;
 

@@ -10,11 +10,12 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
-/// The users, the roles and whether authentication is enabled, as of one log index (AUTH-1). All
-/// permission checks go through [#refusal], both when a request arrives and when it is applied.
+/// A snapshot of the users, the roles and whether authentication is enabled, as of one log index
+/// (AUTH-1). [#refusal] makes all permission checks, both when a request arrives and when its log
+/// entry is applied.
 ///
-/// Immutable, except for a cache: the merged permissions of a user are computed on first use and
-/// kept for the lifetime of this object.
+/// Immutable, except for a cache: the combined permissions of a user's roles are computed on first
+/// use, and are kept for the lifetime of this object.
 public final class AuthState {
   /// The name of the root user, and of the role that has all permissions.
   public static final String ROOT = "root";
@@ -28,7 +29,8 @@ public final class AuthState {
   private final Map<String, Role> roles;
   private final Map<String, UserRights> rights = new ConcurrentHashMap<>();
 
-  /// Takes ownership of the maps. The caller must not modify them afterwards.
+  /// Keeps `users` and `roles` without copying them, so the caller must not modify these maps
+  /// afterwards.
   public AuthState(
       boolean enabled, long revision, Map<String, User> users, Map<String, Role> roles) {
     this.enabled = enabled;
@@ -57,14 +59,16 @@ public final class AuthState {
     return roles;
   }
 
-  /// Returns the principal that this member uses for its own proposals: root, if authentication is
-  /// enabled (AUTH-45).
+  /// Returns the principal that this member uses for its own proposals, such as the revocation of
+  /// an expired lease (AUTH-45). That is the user `root` if authentication is enabled, and
+  /// otherwise [AuthInfo#NONE].
   public AuthInfo memberPrincipal() {
     return enabled ? new AuthInfo(ROOT, revision) : AuthInfo.NONE;
   }
 
-  /// Returns the error for a `principal` that lacks the permission `needed`, or null if the request
-  /// is allowed.
+  /// Checks whether `principal` has the permission `needed`. Returns the error for the client if
+  /// not, or null if the request is allowed. Every request is allowed while authentication is
+  /// disabled.
   public @Nullable EtcdException refusal(AuthInfo principal, Permission needed, LeaseKeys leases) {
     RpcError refusal = enabled ? check(principal, needed, leases) : null;
     return refusal == null ? null : refusal.exception();
@@ -73,7 +77,8 @@ public final class AuthState {
   private @Nullable RpcError check(AuthInfo principal, Permission needed, LeaseKeys leases) {
     return switch (needed) {
       case Permission.Nothing _ -> null;
-      // A client certificate without a common name also counts as a user (AUTH-43).
+      // Test the revision and not the user name. A client certificate without a common name gives
+      // an empty user name, but still counts as authenticated (AUTH-43).
       case Permission.AnyUser _ -> principal.revision() == 0 ? RpcError.USER_EMPTY : null;
       case Permission.Root _ -> checkRoot(principal);
       case Permission.RootOrUser user ->
@@ -100,8 +105,8 @@ public final class AuthState {
     return null;
   }
 
-  /// Ignores the auth revision, so a caller that was authenticated at an older revision can still
-  /// pass (AUTH-36).
+  /// Returns null if the user has the role `root`, and otherwise the error. The auth revision is
+  /// not checked, so a user who was authenticated at an older auth revision still passes (AUTH-36).
   private @Nullable RpcError checkRoot(AuthInfo principal) {
     if (principal.user().isEmpty()) {
       return RpcError.USER_EMPTY;
@@ -119,7 +124,8 @@ public final class AuthState {
     return found != null && found.getRolesList().contains(role);
   }
 
-  /// Checks the permission for a key range. The order of the checks decides the error (AUTH-30).
+  /// Returns null if the user may access the key range, and otherwise the error. The checks are in
+  /// the same order as in etcd, because the order decides which error the client gets (AUTH-30).
   private @Nullable RpcError checkKeys(
       AuthInfo principal, ByteString key, ByteString end, boolean write) {
     if (principal.revision() == 0) {
@@ -168,7 +174,7 @@ public final class AuthState {
       return cached;
     }
     User user = users.get(name);
-    // Only existing users are cached, so that unknown names cannot grow the cache.
+    // Cache only users that exist, so that requests with unknown user names cannot grow the cache.
     return user == null ? null : rights.computeIfAbsent(name, _ -> UserRights.of(user, roles));
   }
 }

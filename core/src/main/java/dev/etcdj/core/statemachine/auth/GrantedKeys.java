@@ -6,9 +6,9 @@ import java.util.Comparator;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// The keys that a user may read, or the keys that it may write. They are stored as sorted
-/// intervals that neither overlap nor touch (AUTH-31), so one binary search finds whether they
-/// cover a request. Immutable.
+/// The set of keys that a user may read, or the set that the user may write. The set is stored as
+/// sorted intervals, and overlapping or adjacent intervals are merged (AUTH-31). One binary search
+/// therefore finds whether the set covers the key range of a request. Immutable.
 final class GrantedKeys {
   private static final Comparator<ByteString> ORDER =
       ByteString.unsignedLexicographicalComparator();
@@ -23,10 +23,8 @@ final class GrantedKeys {
     this.intervals = intervals.toArray(new Interval[0]);
   }
 
-  /// Merges grants into intervals. It ignores a grant with an empty range, which older members
-  /// accepted.
-  ///
-  /// @param grants each has a key and a range end; they may be in any order
+  /// Merges the key ranges of `grants`, which may be in any order, into intervals. Ignores a grant
+  /// whose range contains no key; older versions of etcd accepted such grants.
   static GrantedKeys of(List<dev.etcdj.proto.authpb.Permission> grants) {
     List<Interval> all = new ArrayList<>(grants.size());
     for (var grant : grants) {
@@ -48,8 +46,8 @@ final class GrantedKeys {
     return new GrantedKeys(merged);
   }
 
-  /// Converts a key and a range end to an interval. An empty range end selects only the key
-  /// (AUTH-33). A range end of one zero byte means no upper bound (AUTH-32).
+  /// Converts a key and a range end to an interval. An empty `rangeEnd` selects only `key`
+  /// (AUTH-33). A `rangeEnd` of one zero byte means that there is no upper bound (AUTH-32).
   private static Interval interval(ByteString key, ByteString rangeEnd) {
     if (rangeEnd.isEmpty()) {
       return new Interval(key, key.concat(ZERO));
@@ -57,8 +55,8 @@ final class GrantedKeys {
     return new Interval(key, rangeEnd.equals(ZERO) ? null : rangeEnd);
   }
 
-  /// Whether the grants cover the range from `key` to `rangeEnd`, or only `key` if `rangeEnd` is
-  /// empty.
+  /// Whether this set contains all keys from `key` to `rangeEnd` (exclusive). If `rangeEnd` is
+  /// empty, only `key` is checked.
   boolean covers(ByteString key, ByteString rangeEnd) {
     Interval interval = floorInterval(key);
     if (interval == null) {
@@ -68,13 +66,14 @@ final class GrantedKeys {
     if (end == null) {
       return true;
     }
-    // An empty range needs permission for its start key (AUTH-34).
+    // `key` must lie in the interval even if the requested range contains no key, that is, if
+    // `rangeEnd` is not above `key` (AUTH-34).
     return ORDER.compare(key, end) < 0
         && (rangeEnd.isEmpty() || (!rangeEnd.equals(ZERO) && ORDER.compare(rangeEnd, end) <= 0));
   }
 
-  /// Returns the last interval that begins at or before `key`. No other interval can contain the
-  /// key.
+  /// Returns the last interval that begins at or before `key`, or null if there is none. No other
+  /// interval can contain `key`.
   private @Nullable Interval floorInterval(ByteString key) {
     int low = 0;
     int high = intervals.length;

@@ -14,13 +14,13 @@ public sealed interface Permission {
   /// Requires the role `root`.
   Permission ROOT = new Root();
 
-  /// See [#NOTHING].
+  /// The type of [#NOTHING], which requires no authentication.
   record Nothing() implements Permission {}
 
-  /// See [#ANY_USER].
+  /// The type of [#ANY_USER], which requires any authenticated user.
   record AnyUser() implements Permission {}
 
-  /// See [#ROOT].
+  /// The type of [#ROOT], which requires the role `root`.
   record Root() implements Permission {}
 
   /// Requires that the caller has the role `root` or is the user `name`.
@@ -29,10 +29,12 @@ public sealed interface Permission {
   /// Requires that the caller has the role `root` or the role `role`.
   record RootOrHolder(String role) implements Permission {}
 
-  /// Requires read permission from `key` to `end` (exclusive), or only for `key` if `end` is empty.
+  /// Requires read permission for the keys from `key` to `end` (exclusive), or only for `key` if
+  /// `end` is empty.
   record Read(ByteString key, ByteString end) implements Permission {}
 
-  /// Requires write permission for a range, which is given as in [Read].
+  /// Requires write permission for the keys from `key` to `end` (exclusive), or only for `key` if
+  /// `end` is empty.
   record Write(ByteString key, ByteString end) implements Permission {}
 
   /// Requires the role `root`, or read permission for every key that is attached to the lease.
@@ -44,7 +46,7 @@ public sealed interface Permission {
   /// Requires the role `root`, or write permission for every key that is attached to the lease.
   record WriteLease(long id) implements Permission {}
 
-  /// Requires all of `parts`, which are checked in list order.
+  /// Requires every permission in `parts`. The permissions are checked in list order.
   record All(List<Permission> parts) implements Permission {
     public All {
       parts = List.copyOf(parts);

@@ -8,19 +8,20 @@ import dev.etcdj.mvcc.txn.TxnOp;
 import java.util.ArrayList;
 import java.util.List;
 
-/// Computes the permission that each key-value operation needs (AUTH-70..72). The services and the
-/// apply loop both use these methods, so a request gets the same check when it arrives and when it
-/// is applied.
+/// Computes the permission that each key-value operation needs (AUTH-70..72). The gRPC services and
+/// the apply loop both use these methods, so a request gets the same check when it arrives and when
+/// its log entry is applied.
 public final class Permissions {
   private Permissions() {}
 
-  /// Returns the permission for a range request.
+  /// Returns the permission that a range request needs.
   public static Permission of(RangeQuery query) {
     return new Permission.Read(query.key(), query.rangeEnd());
   }
 
-  /// Returns the permission for a put. The checks are, in order: write access to the key, write
-  /// access to the keys of its lease, and read access for `prev_kv`.
+  /// Returns the permission that a put needs. The checks are, in order: write access to the key,
+  /// write access to all keys of the lease if the put names a lease, and read access to the key if
+  /// `prev_kv` is set.
   public static Permission of(TxnOp.Put put) {
     if (put.lease() == 0 && !put.prevKv()) {
       return new Permission.Write(put.key(), ByteString.EMPTY);
@@ -30,7 +31,8 @@ public final class Permissions {
     return new Permission.All(parts);
   }
 
-  /// Returns the permission for a delete outside a transaction.
+  /// Returns the permission that a delete outside a transaction needs: write access to the range,
+  /// and then read access if `prev_kv` is set.
   public static Permission of(TxnOp.DeleteRange delete) {
     Permission write = new Permission.Write(delete.key(), delete.rangeEnd());
     return delete.prevKv()
@@ -38,8 +40,8 @@ public final class Permissions {
         : write;
   }
 
-  /// Returns the permission for a transaction. It covers all compares and both branches, although
-  /// only one branch runs.
+  /// Returns the permission that a transaction needs. The permission covers all compares and both
+  /// branches, although only one branch runs.
   public static Permission of(Txn txn) {
     List<Permission> parts = new ArrayList<>();
     addTo(parts, txn);
@@ -60,7 +62,8 @@ public final class Permissions {
         case TxnOp.Range range -> parts.add(of(range.query()));
         case TxnOp.Put put -> addTo(parts, put);
         case TxnOp.DeleteRange delete -> {
-          // Inside a transaction, the read permission is checked first (AUTH-72).
+          // As in etcd, a delete inside a transaction checks the read permission before the write
+          // permission (AUTH-72).
           if (delete.prevKv()) {
             parts.add(new Permission.Read(delete.key(), delete.rangeEnd()));
           }

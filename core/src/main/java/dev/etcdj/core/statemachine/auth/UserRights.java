@@ -14,7 +14,8 @@ import java.util.Map;
 /// @param write the keys that the user may write
 record UserRights(boolean root, GrantedKeys read, GrantedKeys write) {
 
-  /// Merges the roles of `user`. A role that does not exist grants nothing (AUTH-35).
+  /// Combines the permissions of all roles of `user`. A role that does not exist grants nothing
+  /// (AUTH-35).
   static UserRights of(User user, Map<String, Role> roles) {
     List<dev.etcdj.proto.authpb.Permission> read = new ArrayList<>();
     List<dev.etcdj.proto.authpb.Permission> write = new ArrayList<>();
@@ -22,7 +23,7 @@ record UserRights(boolean root, GrantedKeys read, GrantedKeys write) {
       Role role = roles.get(name);
       if (role != null) {
         for (var grant : role.getKeyPermissionList()) {
-          // As in etcd, a type that is unknown grants nothing.
+          // As in etcd, a permission of an unknown type grants nothing.
           Type type = grant.getPermType();
           if (type == Type.READ || type == Type.READWRITE) {
             read.add(grant);

@@ -1,9 +1,10 @@
 /// Decides whether a user has permission for a request.
 ///
-/// Read in this order: [AuthInfo] (the caller), [Permission] (what a request needs), [Permissions]
-/// (what each operation on keys needs), [AuthState] (holds users and roles, and decides), then
-/// `UserRights` and `GrantedKeys`. Authentication is in the package `login`, and changes to users
-/// and roles are in `state`.
+/// Read in this order: [AuthInfo] (the user who makes a request), [Permission] (the permission that
+/// a request needs), [Permissions] (computes that permission for operations on keys), [AuthState]
+/// (holds users and roles, and checks permissions), then `UserRights` and `GrantedKeys`.
+/// Authentication is in the package `login`. The code that changes users and roles is in the
+/// package `state`.
 ///
 /// All classes are immutable or stateless, so they are thread-safe.
 @NullMarked

@@ -12,16 +12,18 @@ import dev.etcdj.proto.status.RpcError;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
 
-/// Refuses a delete whose tombstones do not fit on this member's disk. The backend could never
-/// commit such a delete, and it would block the later compaction that frees space.
+/// Refuses a delete request whose tombstones do not fit on this member's disk. The backend could
+/// never write those tombstones to disk. A later compaction, which would free space, would then
+/// wait behind the delete and never reach the disk either.
 ///
-/// The check runs only before a proposal. A committed delete is applied regardless of disk space,
-/// so that members do not diverge.
+/// The check runs only before the delete is proposed. Once Raft has committed a delete, every
+/// member applies it regardless of disk space, so that members do not diverge.
 @ThreadSafe
 public final class DeleteSpace {
   private final ReplicatedState state;
 
-  /// The size of the tombstones of this member's proposals that are not applied yet.
+  /// The disk space that is reserved for the tombstones of deletes that this member has proposed
+  /// and not yet applied.
   private final AtomicLong reservedBytes = new AtomicLong();
 
   public DeleteSpace(ReplicatedState state) {
@@ -29,7 +31,7 @@ public final class DeleteSpace {
   }
 
   /// Returns the size of the tombstones that `request` would write if it ran now, or 0 if it would
-  /// delete no keys.
+  /// delete no keys. For a transaction, returns the size for the branch that would write more.
   public long tombstoneBytes(MessageLite request) {
     return switch (request) {
       case DeleteRangeRequest delete ->
@@ -52,11 +54,11 @@ public final class DeleteSpace {
     return bytes;
   }
 
-  /// Reserves disk space until [#release] is called.
+  /// Reserves disk space for the tombstones of `request`, until [#release] is called.
   ///
   /// @param bytes the [#tombstoneBytes] of `request`
-  /// @throws EtcdException RESOURCE_EXHAUSTED if the tombstones do not fit; the message suggests
-  ///     how many keys to delete at a time
+  /// @throws EtcdException RESOURCE_EXHAUSTED if the tombstones do not fit on the disk; the message
+  ///     advises the client to delete fewer keys at a time, or to free space first
   public void reserve(MessageLite request, long bytes) {
     long wanted = reservedBytes.addAndGet(bytes);
     boolean fits = false;
@@ -73,13 +75,15 @@ public final class DeleteSpace {
     }
   }
 
-  /// Releases a reservation. Call it once, when the delete was applied or its call has ended.
+  /// Releases the disk space that [#reserve] has reserved. Call this once, when the delete has been
+  /// applied or its gRPC call has ended.
   public void release(long bytes) {
     reservedBytes.addAndGet(-bytes);
   }
 
   private EtcdException refusal(MessageLite request, long bytes, long leftBytes) {
-    // Suggests only half of the keys that would fit, because keys differ in length.
+    // Suggest only half of the number of keys whose tombstones would fit on the disk. That number
+    // is an estimate, because keys differ in length.
     long keys = keys(request) * Math.max(0, leftBytes) / bytes / 2;
     String advice =
         keys > 0

@@ -6,10 +6,11 @@ import dev.etcdj.mvcc.backend.Backend;
 import dev.etcdj.mvcc.backend.Bucket;
 import dev.etcdj.mvcc.backend.ReadView;
 
-/// The heap that a store's key index and leases need, and the memory limit that provides it.
+/// The heap that a store's key index and leases need. The methods compute which `--memory-limit`
+/// gives a member enough heap for them.
 ///
-/// `IndexMemoryTest` checks that the constants match the server's memory budget and
-/// `bin/lib/memory.sh`.
+/// `IndexMemoryTest` checks that the constants of this class match the server's memory budget and
+/// the launcher script `bin/lib/memory.sh`.
 public record IndexMemory(long bytes) {
   private static final long MEBIBYTE = 1 << 20;
   private static final int HEAP_PERCENT = 40;
@@ -17,13 +18,16 @@ public record IndexMemory(long bytes) {
   private static final long MIN_LIMIT_BYTES = 192 * MEBIBYTE;
   private static final long LIMIT_STEP_BYTES = 32 * MEBIBYTE;
 
-  /// Estimates the heap from a store's rows, without building the index. Not thread-safe.
+  /// Estimates from a store's rows how much heap the key index and the leases need, without
+  /// building the key index. Not thread-safe.
   public static final class Estimator {
     private final IndexEstimate keys = new IndexEstimate(LeaseStore::heapBytesOfKey);
     private long leases;
 
-    /// @param value a buffer whose first `length` bytes are the row's value, or only its head (the
-    ///     part without the client's value)
+    /// Adds one row to the estimate. Only the buckets `key` and `lease` count.
+    ///
+    /// @param value a buffer whose first `length` bytes are the row's value. For a row of the
+    ///     bucket `key`, the part that holds the client's value may be omitted.
     /// @throws dev.etcdj.proto.check.StorageException if the row is corrupt
     public void add(Bucket bucket, byte[] key, byte[] value, int length) {
       if (bucket == Bucket.KEY) {
@@ -38,8 +42,8 @@ public record IndexMemory(long bytes) {
     }
   }
 
-  /// Estimates the heap for a store. It scans all key and lease rows, but skips the clients'
-  /// values.
+  /// Estimates the heap that the key index and the leases of `backend` need. Scans all key and
+  /// lease rows, but skips the values that clients have stored.
   public static IndexMemory of(Backend backend) {
     Estimator estimator = new Estimator();
     try (ReadView view = backend.read()) {
@@ -62,27 +66,30 @@ public record IndexMemory(long bytes) {
     return estimator.result();
   }
 
-  /// Returns how much of a heap of `heapBytes` the index may use.
+  /// Returns how many bytes the key index and the leases may use in a heap of `heapBytes`.
   public static long shareBytes(long heapBytes) {
     return heapBytes / 100 * HEAP_PERCENT;
   }
 
-  /// The heap that the launcher gives a member with this memory limit.
+  /// Returns the heap size that the launcher script gives a member whose `--memory-limit` is
+  /// `limitBytes`.
   public static long heapBytes(long limitBytes) {
     return (Math.max(limitBytes, MIN_LIMIT_BYTES) - JVM_BYTES) / MEBIBYTE * 5 / 8 * MEBIBYTE;
   }
 
-  /// Whether the index is smaller than its share of the heap, so that the member accepts writes.
+  /// Whether the key index and the leases need less than they may use in a heap of `heapBytes`. A
+  /// member accepts new data only while this is true.
   public boolean fits(long heapBytes) {
     return bytes < shareBytes(heapBytes);
   }
 
-  /// Whether the index would still fit after it grows by 25%.
+  /// Like [#fits], but assumes that the key index and the leases grow by 25%.
   public boolean fitsWithHeadroom(long heapBytes) {
     return bytes + bytes / 4 < shareBytes(heapBytes);
   }
 
-  /// The lowest memory limit, in steps of 32 MiB, with which the index [#fitsWithHeadroom].
+  /// Returns the lowest `--memory-limit`, in steps of 32 MiB, whose heap is large enough for the
+  /// key index and the leases to grow by 25%.
   public long limitBytes() {
     long limit = MIN_LIMIT_BYTES;
     while (!fitsWithHeadroom(heapBytes(limit))) {
@@ -91,8 +98,8 @@ public record IndexMemory(long bytes) {
     return limit;
   }
 
-  /// Returns a message for the operator with the index size, its share of the heap, and a
-  /// sufficient memory limit.
+  /// Returns a message for the operator that says how much heap the key index needs, how much it
+  /// may use, and which `--memory-limit` would be enough.
   public String describe(long shareBytes) {
     return ("the key index needs about %d MiB of memory, and its share of the heap is %d MiB;"
             + " the member needs --memory-limit=%dMiB (a heap of %d MiB) or more")

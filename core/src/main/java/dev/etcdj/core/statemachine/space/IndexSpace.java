@@ -10,16 +10,18 @@ import java.util.function.LongSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Decides how this member reacts when the key index outgrows its share, which is the part of the
-/// heap that the index may use.
+/// Decides how this member reacts when the key index reaches its memory limit. That limit is the
+/// part of the heap that the key index and the leases may use.
 ///
-/// NOSPACE stops writes on all members, so it is justified only if the voters with enough memory do
-/// not form a quorum. The index has about the same size on all members, so this member compares its
-/// own index size with the shares of the other voters. A share changes only at a restart, so a
-/// reported share stays valid while the index grows.
+/// A NOSPACE alarm stops writes on all members, so the alarm is justified only if the voters that
+/// still have enough memory do not form a quorum. The key index has about the same size on all
+/// members, so this member compares the size of its own key index with the limits that the other
+/// voters report. A voter's limit changes only when the voter restarts, so a reported limit stays
+/// valid while the key index grows.
 @ThreadSafe
 public final class IndexSpace {
-  /// A voter counts as absent after it has failed to report its share this many times in a row.
+  /// A voter counts as absent after it has failed this many times in a row to report its memory
+  /// limit for the key index.
   static final int ABSENT_AFTER_MISSES = 10;
 
   private static final Logger LOG = LoggerFactory.getLogger(IndexSpace.class);
@@ -27,11 +29,15 @@ public final class IndexSpace {
 
   private final LongSupplier usedBytes;
   private final Membership membership;
-  private final long shareBytes;
+  private final long limitBytes;
 
-  /// The index size at which a member with a local shortage exits. It is only a quarter of the way
-  /// from the share to the maximum size at startup, because a running member needs more heap for
-  /// other purposes than a starting one: nearly half, with a small heap and large entries.
+  /// The size of the key index above which this member exits, if a quorum of other voters has
+  /// enough memory and keeps accepting writes.
+  ///
+  /// The value lies only a quarter of the way from `limitBytes` to the largest key index with which
+  /// a member can start. The reason is that a running member needs more heap for other purposes
+  /// than a starting member: nearly half of the heap, if the heap is small and log entries are
+  /// large.
   private final long exitBytes;
 
   private final Map<Long, Voter> voters = new ConcurrentHashMap<>();
@@ -39,30 +45,34 @@ public final class IndexSpace {
   @GuardedBy("this")
   private boolean hadShortage;
 
-  /// Describes which members lack memory for the index.
+  /// Describes which members lack memory for the key index.
   enum Shortage {
+    /// This member's key index is below its memory limit.
     NONE,
-    /// This member lacks memory, but a quorum has enough. This member serves for as long as it can.
+    /// This member's key index has reached its memory limit, but a quorum of other voters has
+    /// enough memory. This member keeps serving until its key index exceeds `exitBytes`.
     LOCAL,
-    /// The outcome depends on voters that have not reported their shares. This member refuses
-    /// requests of its own clients that add data.
+    /// This member's key index has reached its memory limit, and too few voters have reported their
+    /// limits to tell whether a quorum has enough memory. This member refuses its own clients'
+    /// requests that add data, but raises no alarm.
     UNDECIDED,
-    /// No quorum has enough memory. This member raises NOSPACE.
+    /// This member's key index has reached its memory limit, and the voters with enough memory do
+    /// not form a quorum. This member raises NOSPACE.
     SHARED
   }
 
-  private record Voter(long shareBytes, int misses) {
+  private record Voter(long limitBytes, int misses) {
     static final Voter NOT_POLLED = new Voter(UNKNOWN, 0);
   }
 
-  /// @param usedBytes the heap that the key index and the leases use
-  /// @param shareBytes the heap that they may use
-  /// @param maxBytes the index size above which a member does not start
-  public IndexSpace(LongSupplier usedBytes, Membership membership, long shareBytes, long maxBytes) {
+  /// @param usedBytes supplies the heap that the key index and the leases currently use
+  /// @param limitBytes the heap that the key index and the leases may use
+  /// @param maxBytes the size of the key index above which a member refuses to start
+  public IndexSpace(LongSupplier usedBytes, Membership membership, long limitBytes, long maxBytes) {
     this.usedBytes = usedBytes;
     this.membership = membership;
-    this.shareBytes = shareBytes;
-    this.exitBytes = shareBytes + (maxBytes - shareBytes) / 4;
+    this.limitBytes = limitBytes;
+    this.exitBytes = limitBytes + (maxBytes - limitBytes) / 4;
   }
 
   public long usedBytes() {
@@ -70,38 +80,41 @@ public final class IndexSpace {
   }
 
   public long shareBytes() {
-    return shareBytes;
+    return limitBytes;
   }
 
-  /// Whether to collect the shares of the other voters, so that they are known before the index is
-  /// full.
+  /// Whether this member should ask the other voters for their memory limits for the key index.
+  /// True once this member has used half of its own limit, so that the other limits are known
+  /// before this member reaches its own.
   public boolean needsShares() {
-    return usedBytes() >= shareBytes / 2;
+    return usedBytes() >= limitBytes / 2;
   }
 
-  /// Records a voter's share. It is [Long#MAX_VALUE] for an etcd member, which has no such limit.
-  public void recordShare(long member, long voterShareBytes) {
-    voters.put(member, new Voter(voterShareBytes, 0));
+  /// Records a voter's memory limit for the key index. The value is [Long#MAX_VALUE] for an etcd
+  /// member, because etcd does not limit its key index.
+  public void recordShare(long member, long voterLimitBytes) {
+    voters.put(member, new Voter(voterLimitBytes, 0));
   }
 
-  /// Records that a voter did not report its share.
+  /// Records that a voter did not report its memory limit for the key index.
   public void recordMissedReport(long member) {
     voters.merge(
         member,
         new Voter(UNKNOWN, 1),
         (known, _) ->
-            new Voter(known.shareBytes(), Math.min(known.misses() + 1, ABSENT_AFTER_MISSES)));
+            new Voter(known.limitBytes(), Math.min(known.misses() + 1, ABSENT_AFTER_MISSES)));
   }
 
   Shortage shortage() {
     long used = usedBytes();
-    if (used < shareBytes) {
+    if (used < limitBytes) {
       return Shortage.NONE;
     }
-    // Absent voters still count at first, so that a restart does not cause an alarm. Halfway to
-    // `exitBytes` they stop counting: the quorum needs this member while a voter is absent, so the
-    // alarm must be raised before this member exits.
-    boolean countsAbsentVoters = used - shareBytes < (exitBytes - shareBytes) / 2;
+    // At first, absent voters still count toward the quorum, so that the restart of a voter does
+    // not cause an alarm. They stop counting when the key index is halfway from `limitBytes` to
+    // `exitBytes`. While a voter is absent, the quorum may depend on this member, so the alarm must
+    // stop writes before this member has to exit.
+    boolean countsAbsentVoters = used - limitBytes < (exitBytes - limitBytes) / 2;
     int voterCount = 0;
     int withCapacity = 0;
     int unknown = 0;
@@ -113,8 +126,8 @@ public final class IndexSpace {
       Voter voter = voters.getOrDefault(member.id(), Voter.NOT_POLLED);
       if (member.id() != membership.self()
           && (countsAbsentVoters || voter.misses() < ABSENT_AFTER_MISSES)) {
-        withCapacity += used < voter.shareBytes() ? 1 : 0;
-        unknown += voter.shareBytes() == UNKNOWN ? 1 : 0;
+        withCapacity += used < voter.limitBytes() ? 1 : 0;
+        unknown += voter.limitBytes() == UNKNOWN ? 1 : 0;
       }
     }
     if (withCapacity > voterCount / 2) {
@@ -123,28 +136,33 @@ public final class IndexSpace {
     return withCapacity + unknown > voterCount / 2 ? Shortage.UNDECIDED : Shortage.SHARED;
   }
 
-  /// Whether this member must exit. A quorum with more memory keeps accepting writes, and applying
-  /// them would exhaust this member's heap.
+  /// Whether this member must exit because its key index is far above the memory limit. A quorum of
+  /// voters with more memory keeps accepting writes, and applying those writes would exhaust this
+  /// member's heap.
   boolean isExhausted() {
     return usedBytes() > exitBytes && shortage() == Shortage.LOCAL;
   }
 
-  /// Whether apply must pause until the other voters have reported their shares or count as absent.
-  /// Otherwise a member that restarts far behind would run out of memory before they respond.
+  /// Whether the apply loop must pause because the key index is far above its memory limit, and
+  /// this member does not yet know whether a quorum has more memory. The pause ends when enough
+  /// voters have reported their limits or count as absent. Without the pause, a member that
+  /// restarts far behind the leader would run out of memory before the voters respond.
   boolean awaitsShares() {
     return usedBytes() > exitBytes && shortage() == Shortage.UNDECIDED;
   }
 
-  /// Returns a message with the index size, its share of the heap, and a sufficient memory limit.
+  /// Returns a message for the operator that says how much heap the key index needs, how much it
+  /// may use, and which `--memory-limit` would be enough.
   String describe() {
-    return new IndexMemory(usedBytes()).describe(shareBytes);
+    return new IndexMemory(usedBytes()).describe(limitBytes);
   }
 
-  /// Logs when a shortage begins or ends, and drops the shares of removed members.
+  /// Logs when the key index reaches its memory limit or falls below the limit again. Also discards
+  /// the limits that were reported by members that have since been removed.
   synchronized void poll() {
     voters.keySet().removeIf(id -> membership.member(id) == null);
     boolean before = hadShortage;
-    hadShortage = usedBytes() >= shareBytes;
+    hadShortage = usedBytes() >= limitBytes;
     if (hadShortage && !before) {
       LOG.atError()
           .addKeyValue("reason", describe())

@@ -11,21 +11,23 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Checks that there is capacity for new data: in the quota (KV-119..122), in the memory of the key
-/// index, in the store's file, and on the disks of the store and the WAL. Every request that adds
-/// data is checked here first. This class also raises NOSPACE when the quota is exceeded.
+/// Checks that there is capacity for new data: in the storage quota (KV-119..122), in the memory of
+/// the key index, in the store's file, and on the disks of the store and the WAL. Every request
+/// that adds data is checked here before it is proposed. This class also raises the NOSPACE alarm
+/// when the quota is exceeded.
 ///
-/// The index fills its memory in the same way as values fill the quota, and the same operations
-/// shrink both. A full index therefore counts as an exceeded quota, unless a quorum has more memory
-/// ([IndexSpace]).
+/// Writes grow both the key index and the store, and deletes and compactions shrink both. A key
+/// index that has reached its memory limit is therefore treated like an exceeded quota, unless a
+/// quorum of other voters has more memory (see [IndexSpace]).
 ///
-/// Free pages do not count against the quota, because the store reuses them. When a disk or the
-/// file is full, the same requests fail with the same error as when the quota is exceeded. Data
-/// that is already applied stays readable, and is written to disk once there is space.
+/// Free pages in the store's file do not count against the quota, because the store reuses them.
+/// When a disk or the store's file is full, requests that add data fail with the same error as when
+/// the quota is exceeded. Data that is already applied stays readable in memory, and is written to
+/// disk once there is space.
 ///
 /// Thread-safe, unless a method says otherwise.
 public final class StoreSpace {
-  /// The quota that applies when 0 is configured: 2 GiB.
+  /// The storage quota that applies when the configured value is 0: 2 GiB.
   public static final long DEFAULT_QUOTA_BYTES = 2L << 30;
 
   private static final Logger LOG = LoggerFactory.getLogger(StoreSpace.class);
@@ -39,24 +41,26 @@ public final class StoreSpace {
   private final NoSpaceAlarm alarm;
   private final Runnable wakeApply;
 
-  /// Whether the store or the WAL was out of space at the last [#poll].
+  /// Whether the store or the WAL was out of disk space at the last [#poll].
   @GuardedBy("this")
   private boolean hadShortage;
 
-  /// The disk that holds the WAL.
+  /// Reports whether the disk that holds the WAL has free space.
   public interface LogDisk {
-    /// Returns a message if the WAL is out of space or soon will be, or else null. Does not block.
+    /// Returns a message for the operator if the WAL is out of disk space or soon will be.
+    /// Otherwise returns null. Does not block.
     @Nullable String shortage();
 
-    /// Triggers a background check of whether space has become available.
+    /// Starts a background check of whether disk space has become available.
     default void recheck() {}
   }
 
-  /// Set by the apply loop when it pauses, and cleared by the thread that wakes it.
+  /// Whether the apply loop has paused because [#mayApply] returned false. The apply loop sets this
+  /// flag, and the thread that runs [#poll] clears it.
   private volatile boolean applyPaused;
 
-  /// @param store the store's path, for messages
-  /// @param configuredQuotaBytes 0 for the default, negative for no limit
+  /// @param store the path of the store, which is used in error and log messages
+  /// @param configuredQuotaBytes the storage quota; 0 for the default, negative for no limit
   /// @param wakeApply wakes the apply loop, so that it calls [#mayApply] again
   public StoreSpace(
       ReplicatedState state,
@@ -76,21 +80,27 @@ public final class StoreSpace {
     this.wakeApply = wakeApply;
   }
 
-  /// The effective quota; negative if there is no limit.
+  /// The storage quota that this member enforces; negative if there is no limit.
   public long quotaBytes() {
     return quotaBytes;
   }
 
-  /// Whether a request of `cost` bytes may be proposed (KV-120). It must fit in the quota, and the
-  /// store's file and the disks must not be full.
+  /// Whether a request that adds `cost` bytes may be proposed (KV-120). A request that adds nothing
+  /// is always allowed. Any other request is refused if [#fitsQuota] is false, or if the store's
+  /// file or a disk is full. It is also refused if the key index has reached its memory limit and
+  /// this member does not yet know whether a quorum has more memory.
   public boolean allows(long cost) {
     return fitsQuota(cost) && (cost == 0 || (!isFull() && index.shortage() != Shortage.UNDECIDED));
   }
 
-  /// Whether `cost` bytes fit in the quota, and the index has enough memory. This is the only check
-  /// for a committed entry (KV-122), because a full disk only delays its write.
+  /// Whether `cost` more bytes fit in the storage quota. Also returns false if the key index has
+  /// reached its memory limit and no quorum of voters has more memory. Always true if `cost` is 0.
   ///
-  /// Always true on a replica, because its alarm would stop writes on the voters.
+  /// The apply loop checks a committed entry only with this method (KV-122) and ignores full disks,
+  /// because a full disk only delays the entry's write.
+  ///
+  /// Always true on a learner that runs with `--replica`. Otherwise the replica would raise
+  /// NOSPACE, and that alarm would also stop writes on the voters.
   public boolean fitsQuota(long cost) {
     if (state.membership().isReplica()) {
       return true;
@@ -99,49 +109,54 @@ public final class StoreSpace {
     return cost == 0 || (fits && index.shortage() != Shortage.SHARED);
   }
 
-  /// The quota that etcd would need for the same data.
+  /// Returns the estimator of the quota that an etcd member would need to store this member's data.
   public EtcdQuota etcdQuota() {
     return etcdQuota;
   }
 
-  /// The memory for the key index.
+  /// Returns the tracker of the key index's memory use and memory limit.
   public IndexSpace index() {
     return index;
   }
 
-  /// Stops the member if it lacks the memory to keep up with its cluster. Runs on the apply loop
-  /// after an entry has added data.
+  /// Stops the member, by throwing, if the key index has grown far above its memory limit while a
+  /// quorum of other voters keeps accepting writes. Runs on the apply loop after an entry has added
+  /// data.
   ///
-  /// @throws StorageException if so; the message names a sufficient memory limit
+  /// @throws StorageException if the member must stop; the message names a `--memory-limit` that
+  ///     would be enough
   public void requireIndexMemory() {
     if (index.isExhausted()) {
       throw new StorageException(store, -1, index.describe());
     }
   }
 
-  /// Runs `sendError`, which refuses a request for lack of space. If the quota is exceeded, it
-  /// first raises NOSPACE for this member, unless that alarm is already active (KV-120).
+  /// Refuses a request for lack of space, by running `sendError`. If [#fitsQuota] is false, first
+  /// raises NOSPACE for this member, unless that alarm is already active (KV-120).
   ///
-  /// A full disk or file raises no alarm. An alarm stops writes on all members until an operator
-  /// disarms it, whereas this member recovers by itself as soon as there is space.
+  /// No alarm is raised while a disk or the store's file is full. An alarm would stop writes on all
+  /// members until an operator disarms it, whereas this member recovers by itself as soon as there
+  /// is space.
   ///
-  /// @param cost the request's cost in bytes
+  /// @param cost the bytes that the request counts against the quota
   public void refuse(long cost, Runnable sendError) {
     if (isFull()
         || fitsQuota(cost)
         || state.alarms().isActive(state.membership().self(), AlarmType.NOSPACE)) {
       sendError.run();
     } else {
-      index.poll(); // Logs a full index before the alarm is raised.
+      index.poll(); // Logs a lack of key index memory before the alarm is raised.
       alarm.raise(sendError);
     }
   }
 
-  /// Whether the apply loop can apply another entry. If it cannot, [#poll] wakes it later.
+  /// Whether the apply loop may apply another entry. If not, the apply loop must pause, and [#poll]
+  /// wakes it later.
   ///
-  /// While the store cannot commit for lack of space, write batches accumulate in memory. When no
-  /// more fit, the apply loop pauses instead of blocking inside the backend, so that it can still
-  /// be stopped and its thread can still do Raft's work. It also pauses while
+  /// While the store cannot write to disk for lack of space, write batches accumulate in memory.
+  /// When the backend's memory for write batches is full, this method returns false. The apply loop
+  /// then pauses instead of blocking inside the backend, so that the loop can still be stopped and
+  /// its thread can still do Raft's work. This method also returns false while
   /// [IndexSpace#awaitsShares] is true.
   public boolean mayApply() {
     boolean allowed = hasApplyCapacity();
@@ -151,7 +166,8 @@ public final class StoreSpace {
     return allowed;
   }
 
-  /// Like [#mayApply], but does not record a pause. For callers other than the apply loop.
+  /// Whether the apply loop could apply another entry. Unlike [#mayApply], this method does not
+  /// record that the loop has paused, so other threads may call it.
   public boolean hasApplyCapacity() {
     return (!isStoreStuck() || state.backend().hasRoom()) && !index.awaitsShares();
   }
@@ -161,27 +177,29 @@ public final class StoreSpace {
     return state.backend().space().shortage() != null || logDisk.shortage() != null;
   }
 
-  /// Whether this member cannot keep up with members that have space, because its store or its WAL
-  /// cannot write any more, or its disk is nearly full.
+  /// Whether this member is too short of space to keep up with the other members. That is the case
+  /// if the store's file is full, or if the disk of the store or of the WAL is full or nearly full.
   public boolean isStuck() {
     BackendSpace.Shortage found = state.backend().space().shortage();
     return (found != null && found.kind() != BackendSpace.Kind.MAP_NEARLY_FULL)
         || logDisk.shortage() != null;
   }
 
-  /// How long the store has accepted no writes because a commit has not finished; 0 while it
-  /// accepts writes.
+  /// Returns how long the backend has been unable to accept write batches, because earlier batches
+  /// are still being written to disk. Returns 0 while the backend accepts write batches.
   public long stallNanos() {
     return state.backend().stallNanos();
   }
 
-  /// A number that changes while a commit of the store makes progress.
+  /// Returns a number that keeps changing while the backend is writing rows to disk. Callers
+  /// compare two readings to distinguish a slow write from a write that hangs.
   public long commitProgress() {
     return state.backend().commitProgress();
   }
 
-  /// Returns the reason why this member refuses new data although the rest of the cluster may have
-  /// space for it, or null if there is no such reason.
+  /// Returns the reason why this member refuses new data although other members may have space, or
+  /// null if there is no such reason. Either the store or the WAL is out of space, or the key index
+  /// has reached its memory limit and the limits of the other voters are not yet known.
   public @Nullable String localShortage() {
     String diskShortage = shortage();
     return diskShortage == null && index.shortage() == Shortage.UNDECIDED
@@ -194,8 +212,8 @@ public final class StoreSpace {
     return found != null && found.kind().stopsCommits();
   }
 
-  /// Returns a message for operators, with the path and the sizes, if the store or the WAL is out
-  /// of space. Otherwise returns null.
+  /// Returns a message for the operator, with the path and the sizes, if the store or the WAL is
+  /// out of space. Otherwise returns null.
   public @Nullable String shortage() {
     BackendSpace.Shortage storeShortage = state.backend().space().shortage();
     if (storeShortage != null) {
@@ -205,9 +223,9 @@ public final class StoreSpace {
     return walShortage == null ? null : "the WAL has no room: " + walShortage;
   }
 
-  /// Checks whether a disk or the store has become full or has space again, and logs each change
-  /// once. It is called when the backend reports a change, and also periodically, so that it can
-  /// wake a paused apply loop.
+  /// Checks whether a disk, the store's file or the memory of the key index has become full or has
+  /// space again, and logs each change once. Wakes the apply loop if the loop has paused and can
+  /// continue. Called periodically, and whenever the backend reports a change of its space.
   public synchronized void poll() {
     index.poll();
     etcdQuota.poll();

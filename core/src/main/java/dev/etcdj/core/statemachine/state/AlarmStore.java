@@ -11,18 +11,20 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 
-/// The active alarms. Each is a pair of a member ID and an alarm type, and is replicated and stored
-/// (MAINT-25). The apply loop changes them, and any thread may read them.
+/// The active alarms. An alarm is a pair of a member ID and an alarm type. Alarms are replicated
+/// through Raft and stored in the backend (MAINT-25). The apply loop changes them, and any thread
+/// may read them.
 public final class AlarmStore implements StatePart {
   private static final byte[] NO_VALUE = new byte[0];
 
-  // Replaced as a whole by the apply loop, read by rpc threads.
+  // The apply loop replaces the whole set on each change. The threads that serve requests read it.
   private volatile Set<AlarmMember> active = Set.of();
-  // Derived from `active`, because the apply loop and every put read them.
+  // Whether `active` contains an alarm of each type. These flags are cached, because the apply loop
+  // and every put request check them.
   private volatile boolean noSpace;
   private volatile boolean corrupt;
 
-  /// Loads the stored alarms, at startup and after a snapshot install (KV-126).
+  /// Loads the stored alarms, at startup and after a snapshot is installed (KV-126).
   @Override
   public void load(ReadView view) {
     Set<AlarmMember> loaded = new LinkedHashSet<>();
@@ -62,10 +64,11 @@ public final class AlarmStore implements StatePart {
     return List.copyOf(active);
   }
 
-  /// Executes an alarm request (MAINT-27..29, MAINT-33). Runs on the apply loop.
+  /// Lists, activates or deactivates alarms (MAINT-27..29, MAINT-33). Runs on the apply loop.
   ///
-  /// @param action an unknown action does nothing; the service refuses it before it is proposed
-  /// @return the alarms for the response
+  /// @param action the protobuf number of an `AlarmAction`. An unknown number does nothing; the
+  ///     Maintenance service refuses such a request before proposing it.
+  /// @return the alarms that were listed, activated or deactivated
   public List<AlarmMember> apply(int action, long memberId, int kind, WriteBatch batch) {
     AlarmMember alarm = AlarmMember.newBuilder().setMemberID(memberId).setAlarmValue(kind).build();
     return switch (AlarmAction.forNumber(action)) {

@@ -9,20 +9,24 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/// The result of a command. It is the same on every member, but only the proposing member uses it.
+/// The result of executing a [Command]. Every member computes the result, but only the member that
+/// proposed the command uses it to respond to the client.
 public sealed interface ApplyResult {
-  /// The client gets an error. Nothing was changed, except in two cases: the write exceeded the
-  /// quota (KV-122), or its result is too large for this member.
+  /// The client gets `error`. The command has changed nothing, except in two cases where a write
+  /// takes effect and still fails: the write exceeded the quota (KV-122), or the key-values that it
+  /// returns exceed this member's size limit.
   record Refused(EtcdException error) implements ApplyResult {}
 
   /// A put, delete or transaction was executed.
   record Executed(OpResult result) implements ApplyResult {}
 
-  /// The result of a compaction. If `refusal` is not null, the compacted revision did not change.
+  /// The result of a compaction request. If `refusal` is not null, the request was refused and the
+  /// compacted revision did not change.
   ///
-  /// @param physicalDone completes when all compactions so far have removed their rows; the caller
-  ///     may then commit the backend to make that durable. It fails with an [EtcdException] for the
-  ///     client if the store is replaced first.
+  /// @param physicalDone completes when this compaction and all earlier ones have removed their old
+  ///     revisions from the backend. The caller may then commit the backend to make the removal
+  ///     durable. The future fails with an [EtcdException] for the client if a snapshot replaces
+  ///     the store first.
   record Compacted(
       long revision, @Nullable EtcdException refusal, CompletableFuture<Void> physicalDone)
       implements ApplyResult {}
@@ -39,13 +43,15 @@ public sealed interface ApplyResult {
   /// A request to change users, roles or the authentication setting succeeded.
   record AuthDone(long revision) implements ApplyResult {}
 
-  /// Whether authentication is enabled, and the auth revision.
+  /// The result of an auth status request: whether authentication is enabled, and the auth
+  /// revision.
   record AuthStatus(long revision, boolean enabled, long authRevision) implements ApplyResult {}
 
   /// A user has logged in.
   ///
   /// @param authRevision the auth revision at the time of the login
-  /// @param token identifies the user on every member; empty if the proposer requested no token
+  /// @param token the simple token, which identifies the user on every member; empty if the
+  ///     proposing member requested no simple token
   record LoggedIn(long revision, String user, long authRevision, String token)
       implements ApplyResult {}
 
@@ -55,7 +61,7 @@ public sealed interface ApplyResult {
   /// The permissions of a role.
   record RolePermissions(long revision, List<Permission> permissions) implements ApplyResult {}
 
-  /// The members after a change.
+  /// The members of the cluster after a configuration change.
   record Members(List<Member> members) implements ApplyResult {}
 
   /// The command succeeded and returns no data.

@@ -14,35 +14,40 @@ import java.util.concurrent.ConcurrentHashMap;
 
 /// Records which key is attached to which lease. Not thread-safe.
 ///
-/// Kubernetes keeps an hour of events on leases, which is millions of keys. Maps would need several
-/// objects for each key, and the garbage collector would visit all of them in every marking cycle.
+/// The pairs of key and lease are stored in two [PackedSet]s and not in maps, because there can be
+/// millions of them: Kubernetes attaches all events of the last hour to leases. Maps would need
+/// several objects for each key, and the garbage collector would visit all those objects in every
+/// marking cycle.
 ///
-/// Invariant: both sets hold the same pairs, and a key is in at most one pair.
+/// Invariant: `byKey` and `byLease` hold the same pairs, and a key is in at most one pair.
 final class AttachedKeys {
-  /// Each entry consists of the key's length, the key and the lease ID. The length prevents a
-  /// prefix search for one key from matching longer keys.
+  /// Finds the lease of a key. Each entry consists of the key's length, the key and the lease ID.
+  /// The length prevents a prefix search for one key from matching longer keys.
   private final PackedSet byKey = new PackedSet();
 
-  /// Each entry consists of the lease ID and the key.
+  /// Finds the keys of a lease. Each entry consists of the lease ID followed by the key.
   private final PackedSet byLease = new PackedSet();
 
-  /// @param deletionBytes the heap that apply needs to delete the keys
+  /// The totals for the keys of one lease.
+  ///
+  /// @param keys the number of keys
+  /// @param deletionBytes the heap that the apply loop needs to delete the keys
   private record Totals(long keys, long deletionBytes) {
     static final Totals NONE = new Totals(0, 0);
   }
 
-  /// The totals of each lease that has keys. The map is concurrent, because [#withMostKeys] reads
-  /// it without a lock.
+  /// The totals for each lease that has keys, by lease ID. The map is concurrent, because
+  /// [#withMostKeys] reads it without a lock.
   private final Map<Long, Totals> totalsByLease = new ConcurrentHashMap<>();
 
   private long bytes;
 
-  /// The heap that all attached keys use.
+  /// Returns the heap that this object uses for all attached keys.
   long bytes() {
     return bytes;
   }
 
-  /// The heap that apply needs to delete the keys of `lease`.
+  /// Returns the heap that the apply loop needs to delete the keys of `lease`.
   long deletionBytesOf(long lease) {
     return totalsByLease.getOrDefault(lease, Totals.NONE).deletionBytes;
   }
@@ -51,8 +56,8 @@ final class AttachedKeys {
     return totalsByLease.getOrDefault(lease, Totals.NONE).keys;
   }
 
-  /// Returns the `limit` leases with the most keys, the largest first. Unlike the other methods, it
-  /// is thread-safe.
+  /// Returns the IDs of the `limit` leases with the most keys, in descending order of key count.
+  /// This is the only thread-safe method of the class.
   List<Long> withMostKeys(int limit) {
     Comparator<Map.Entry<Long, Totals>> fewerKeys =
         Comparator.comparingLong(lease -> lease.getValue().keys);
@@ -65,7 +70,7 @@ final class AttachedKeys {
 
   /// Returns the longest common prefix of the keys of `lease`. The lease must have a key.
   ByteString commonPrefixOf(long lease) {
-    // Entries are in unsigned order, in which -1 is the last ID.
+    // Lease IDs are sorted as unsigned numbers, so -1 is the highest ID and no lease follows it.
     byte[] next = lease == -1 ? null : leaseEntry(lease + 1, ByteString.EMPTY);
     byte[] first = Objects.requireNonNull(byLease.ceiling(leaseEntry(lease, ByteString.EMPTY)));
     int mismatch = Arrays.mismatch(first, Objects.requireNonNull(byLease.lower(next)));
@@ -85,7 +90,8 @@ final class AttachedKeys {
     }
   }
 
-  /// Attaches `key` to `lease`, and detaches it from its previous lease. Lease 0 only detaches it.
+  /// Attaches `key` to `lease`, and detaches the key from its previous lease. If `lease` is 0, the
+  /// key is only detached.
   void attach(ByteString key, long lease) {
     long before = leaseOf(key);
     if (before == lease) {
@@ -103,7 +109,7 @@ final class AttachedKeys {
     }
   }
 
-  /// Returns the lease of `key`, or 0 if it has none.
+  /// Returns the ID of the lease that `key` is attached to, or 0 if the key has no lease.
   long leaseOf(ByteString key) {
     List<byte[]> found = byKey.isEmpty() ? List.of() : byKey.suffixes(keyPrefix(key, 0).array());
     return found.isEmpty() ? 0 : ByteBuffer.wrap(found.getFirst()).getLong();
@@ -117,7 +123,8 @@ final class AttachedKeys {
   /// Detaches the keys of `lease`, and returns them in byte order.
   List<ByteString> detachAll(long lease) {
     List<ByteString> keys = wrap(byLease.removeAll(leaseEntry(lease, ByteString.EMPTY)));
-    // Reverse order is faster, because removing the last entry of a block moves no bytes.
+    // Remove the keys in reverse order, which is faster: a `PackedSet` moves no bytes when the last
+    // entry of one of its blocks is removed.
     for (ByteString key : keys.reversed()) {
       byKey.remove(keyEntry(key, lease));
       bytes -= LeaseStore.heapBytesOfKey(key.size());

@@ -17,10 +17,10 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /// Executes one auth command: computes the new [AuthState] from the old one, and records which
-/// users and roles changed. It modifies no shared state, so a refusal (an exception) leaves nothing
-/// to undo.
+/// users and roles changed. This class modifies no shared state. When it refuses a command by
+/// throwing an exception, there is therefore nothing to undo.
 final class AuthChange {
-  /// Names are ordered by their bytes, which is the order of their code points.
+  /// Orders user and role names by their UTF-8 bytes, which is the same as by code points.
   private static final Comparator<String> NAMES =
       Comparator.comparing(
           ByteString::copyFromUtf8, ByteString.unsignedLexicographicalComparator());
@@ -34,7 +34,8 @@ final class AuthChange {
   private final Set<String> changedUsers = new TreeSet<>();
   private final Set<String> changedRoles = new TreeSet<>();
 
-  // The parts of the new state. Each map is copied before its first modification.
+  // The fields of the new `AuthState`. Each map belongs to the old state at first, and is copied
+  // before its first modification.
   private boolean enabled;
   private long revision;
   private Map<String, User> users;
@@ -42,12 +43,13 @@ final class AuthChange {
   private boolean usersCopied;
   private boolean rolesCopied;
 
-  // The logins and logouts to report to the listener.
+  // The logins and logouts that `notifyListener` reports.
   private @Nullable String loggedOut;
   private boolean allLoggedOut;
   private ApplyResult.@Nullable LoggedIn loggedIn;
 
-  /// @param index the entry's log index, which makes tokens unique (AUTH-55)
+  /// @param index the log index of the command's entry. A login appends it to the new token, which
+  ///     makes the token unique (AUTH-55).
   AuthChange(AuthState before, long index, long kvRevision) {
     this.before = before;
     this.index = index;
@@ -58,7 +60,7 @@ final class AuthChange {
     this.roles = before.roles();
   }
 
-  /// Returns the new state, or the same object as before if nothing has changed.
+  /// Returns the state after the command, or the `before` object itself if nothing has changed.
   AuthState after() {
     boolean same = enabled == before.enabled() && revision == before.revision();
     return same ? before : new AuthState(enabled, revision, users, roles);
@@ -108,7 +110,8 @@ final class AuthChange {
 
   // ---- enabling, disabling and logging in -------------------------------------------------------
 
-  /// Requires a user `root` with the role `root`. The role itself need not exist (AUTH-5).
+  /// Enables authentication. The user `root` must exist and must have been granted the role `root`,
+  /// but that role need not have been created (AUTH-5).
   private ApplyResult enable() {
     if (!enabled) {
       User root = users.get(AuthState.ROOT);
@@ -133,7 +136,8 @@ final class AuthChange {
     return done();
   }
 
-  /// The proposing member has verified the password, but the user may have changed since (AUTH-50).
+  /// Logs in a user. The proposing member has already verified the password. The user is checked
+  /// again here, because it may have been deleted or changed since the proposal (AUTH-50).
   private ApplyResult authenticate(AuthCommand.Authenticate login) {
     if (!enabled) {
       throw RpcError.AUTH_NOT_ENABLED.exception();
@@ -170,8 +174,8 @@ final class AuthChange {
     return put(user.build());
   }
 
-  /// Deletes a user and invalidates its tokens. `root` cannot be deleted while authentication is
-  /// enabled (AUTH-14).
+  /// Deletes a user and invalidates the user's tokens. The user `root` cannot be deleted while
+  /// authentication is enabled (AUTH-14).
   private ApplyResult deleteUser(String name) {
     if (enabled && name.equals(AuthState.ROOT)) {
       throw RpcError.INVALID_AUTH_MGMT.exception();
@@ -183,8 +187,8 @@ final class AuthChange {
     return changed();
   }
 
-  /// Changes a password and invalidates the user's tokens. A user that was created without a
-  /// password still has none (AUTH-15).
+  /// Changes a user's password and invalidates the user's tokens. If the user was created with the
+  /// option `no_password`, the new password is ignored (AUTH-15).
   private ApplyResult changePassword(AuthCommand.UserChangePassword change) {
     User user = user(change.name());
     loggedOut = change.name();
@@ -193,8 +197,8 @@ final class AuthChange {
         : put(user.toBuilder().setPassword(requireHash(change.passwordHash())).build());
   }
 
-  /// No member proposes an entry without a hash. If there is one, this throws the same error as
-  /// etcd.
+  /// Returns `passwordHash`, or throws the same error as etcd if the entry contains no hash.
+  /// Members never propose such an entry.
   private static ByteString requireHash(@Nullable ByteString passwordHash) {
     if (passwordHash == null) {
       throw RpcError.NO_PASSWORD_USER.exception();
@@ -202,7 +206,8 @@ final class AuthChange {
     return passwordHash;
   }
 
-  /// The role must exist, unless it is `root`. Granting a role again changes nothing (AUTH-17).
+  /// Grants a role to a user. The role must exist, unless it is `root`. Granting a role that the
+  /// user already has changes nothing (AUTH-17).
   private ApplyResult grantRole(String name, String role) {
     User user = user(name);
     if (!role.equals(AuthState.ROOT) && !roles.containsKey(role)) {
@@ -217,7 +222,8 @@ final class AuthChange {
     return put(user.toBuilder().clearRoles().addAllRoles(all).build());
   }
 
-  /// The user `root` must keep the role `root` while authentication is enabled (AUTH-18).
+  /// Revokes a role from a user. The user `root` must keep the role `root` while authentication is
+  /// enabled (AUTH-18).
   private ApplyResult revokeRole(String name, String role) {
     if (enabled && name.equals(AuthState.ROOT) && role.equals(AuthState.ROOT)) {
       throw RpcError.INVALID_AUTH_MGMT.exception();
@@ -288,8 +294,8 @@ final class AuthChange {
     return changed();
   }
 
-  /// Adds a permission to a role, or replaces its type if the role has the same range
-  /// (AUTH-24..26).
+  /// Adds a permission to a role (AUTH-24..26). If the role's first permission with the same start
+  /// key also has the same range end, only the type (read or write) of that permission is replaced.
   private ApplyResult grant(String name, @Nullable Permission permission) {
     if (permission == null) {
       throw RpcError.PERMISSION_NOT_GIVEN.exception();
@@ -321,7 +327,8 @@ final class AuthChange {
     return permission.getKey().equals(key) && permission.getRangeEnd().equals(rangeEnd);
   }
 
-  /// The request must name exactly the range that was granted (AUTH-27).
+  /// Removes a permission from a role. The request must name exactly the key range that was granted
+  /// (AUTH-27).
   private ApplyResult revoke(AuthCommand.RoleRevokePermission revoke) {
     Role role = role(revoke.role());
     List<Permission> remaining =
@@ -372,7 +379,8 @@ final class AuthChange {
     return new ApplyResult.Names(kvRevision, names);
   }
 
-  /// The role `root` reports all permissions, regardless of what is stored (AUTH-22).
+  /// Returns the permissions of `role`. For the role `root`, returns read and write permission for
+  /// all keys, regardless of what is stored (AUTH-22).
   private ApplyResult permissions(Role role) {
     List<Permission> permissions =
         role.getName().toStringUtf8().equals(AuthState.ROOT)

@@ -4,8 +4,9 @@ import com.google.protobuf.ByteString;
 import dev.etcdj.proto.authpb.Permission;
 import org.jspecify.annotations.Nullable;
 
-/// A command that reads or changes users, roles or the authentication setting. As in etcd, reads
-/// also go through the log, so that each sees the state at one log index.
+/// A command that reads or changes users, roles or the authentication setting. As in etcd, the
+/// commands that only read also go through the Raft log, so that each read sees the state at one
+/// log index.
 public sealed interface AuthCommand {
   /// Enables authentication.
   record Enable() implements AuthCommand {}
@@ -18,16 +19,19 @@ public sealed interface AuthCommand {
 
   /// Logs in `user`, whose password the proposing member has verified.
   ///
-  /// @param tokenPrefix the first part of the new token; empty if no token is to be created
+  /// @param tokenPrefix the random part of the new simple token, to which the entry's log index is
+  ///     appended; empty if no simple token is to be created
   record Authenticate(String user, String tokenPrefix) implements AuthCommand {}
 
-  /// @param passwordHash the bcrypt hash as text; null if the entry contains no valid hash
+  /// @param passwordHash the bcrypt hash of the password, as text; null if the log entry contains
+  ///     no valid hash
   record UserAdd(String name, @Nullable ByteString passwordHash, boolean noPassword)
       implements AuthCommand {}
 
   record UserDelete(String name) implements AuthCommand {}
 
-  /// @param passwordHash see [UserAdd]
+  /// @param passwordHash the bcrypt hash of the new password, as text; null if the log entry
+  ///     contains no valid hash
   record UserChangePassword(String name, @Nullable ByteString passwordHash)
       implements AuthCommand {}
 
@@ -47,7 +51,7 @@ public sealed interface AuthCommand {
 
   record RoleList() implements AuthCommand {}
 
-  /// @param permission null when the request has none
+  /// @param permission the permission to grant; null if the request contains no permission
   record RoleGrantPermission(String role, @Nullable Permission permission) implements AuthCommand {}
 
   record RoleRevokePermission(String role, ByteString key, ByteString rangeEnd)

@@ -1,9 +1,9 @@
 package dev.etcdj.core.statemachine.state;
 
-/// Observes the logins and logouts that applied entries cause. Its methods run on the apply loop,
-/// before readers can see that the entry is applied, and must not block.
+/// Is notified of the logins and logouts that applied entries cause. The methods run on the apply
+/// loop, before other threads can see that the entry is applied. They must not block.
 public interface AuthListener {
-  /// Does nothing.
+  /// A listener that ignores all events.
   AuthListener NONE =
       new AuthListener() {
         @Override
@@ -16,10 +16,10 @@ public interface AuthListener {
         public void allLoggedOut() {}
       };
 
-  /// Called when `token` becomes a valid token of `user`.
+  /// Called when `user` has logged in, which makes `token` valid.
   void loggedIn(String user, String token);
 
-  /// Called when the user was deleted or its password was changed, which invalidates its tokens.
+  /// Called when `user` was deleted or got a new password. Both invalidate the user's tokens.
   void loggedOut(String user);
 
   /// Called when all tokens become invalid, because authentication was disabled or all users were

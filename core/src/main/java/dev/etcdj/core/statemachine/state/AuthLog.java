@@ -9,14 +9,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.slf4j.spi.LoggingEventBuilder;
 
-/// Logs changes of users and roles with etcd's messages and fields, which audit rules search for.
-/// It never logs a password, a hash or a token.
+/// Logs changes to users and roles. The messages and fields are the same as in etcd, because
+/// operators' audit tools search for them. Passwords, hashes and tokens are never logged.
 final class AuthLog {
   private static final Logger LOG = LoggerFactory.getLogger(AuthLog.class);
 
   private AuthLog() {}
 
-  /// Logs a command that was not refused.
+  /// Logs a command that has succeeded. Logins and commands that only read are not logged.
   static void applied(AuthCommand command, AuthState before, AuthState after) {
     switch (command) {
       case AuthCommand.Enable _ ->
@@ -76,7 +76,8 @@ final class AuthLog {
     }
   }
 
-  /// The field `user-name` holds the role's name, as in etcd's log message.
+  /// Logs that a role was granted a permission. The field `user-name` holds the name of the role,
+  /// as in etcd's log message.
   private static void grantedPermission(AuthCommand.RoleGrantPermission grant) {
     Permission permission = Objects.requireNonNull(grant.permission());
     LOG.atInfo()

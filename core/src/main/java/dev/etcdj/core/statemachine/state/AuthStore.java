@@ -17,16 +17,18 @@ import java.util.HashMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/// The current users and roles, which are replicated and stored (AUTH-1). The apply loop changes
-/// them. Any thread may read them, and gets an immutable, consistent [AuthState].
+/// The current users and roles. They are replicated through Raft and stored in the backend
+/// (AUTH-1). The apply loop changes them. Any thread may call [#current] to get an immutable,
+/// consistent snapshot.
 public final class AuthStore implements StatePart {
   private static final byte[] ON = {1};
   private static final byte[] OFF = {0};
 
-  // Replaced as a whole by the apply loop, read by rpc threads.
+  // The apply loop replaces this snapshot on each change. The threads that serve requests read it.
   private volatile AuthState current = AuthState.INITIAL;
 
-  /// Set during startup, before the apply loop runs.
+  /// Is notified of logins and logouts. This field is set during startup, before the apply loop
+  /// runs.
   private AuthListener listener = AuthListener.NONE;
 
   /// Sets the listener for logins and logouts. Call this before the apply loop starts.
@@ -58,7 +60,8 @@ public final class AuthStore implements StatePart {
             revision == null ? AuthState.INITIAL.revision() : RowKeys.authRevision(revision),
             users,
             roles);
-    // Tokens are not stored, so a reload invalidates them (AUTH-58).
+    // Simple tokens are kept only in memory, so they become invalid when the users are reloaded
+    // from the store (AUTH-58).
     listener.allLoggedOut();
   }
 
@@ -70,12 +73,12 @@ public final class AuthStore implements StatePart {
     }
   }
 
-  /// Executes a command. Runs on the apply loop.
+  /// Executes an auth command, and adds its changes to `batch`. Runs on the apply loop.
   ///
   /// @param index the log index of the command's entry
-  /// @param kvRevision the revision for the response header
-  /// @throws dev.etcdj.proto.status.EtcdException if the command is refused; nothing has changed
-  ///     then
+  /// @param kvRevision the revision of the key-value store, for the response header
+  /// @throws dev.etcdj.proto.status.EtcdException if the command is refused, in which case nothing
+  ///     has changed
   ApplyResult apply(AuthCommand command, long index, long kvRevision, WriteBatch batch) {
     AuthChange change = new AuthChange(current, index, kvRevision);
     ApplyResult result = change.execute(command);

@@ -29,15 +29,20 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.slf4j.spi.LoggingEventBuilder;
 
-/// The member records, which are stored in the buckets `members`, `members_removed` and `cluster`.
+/// The members of the cluster, the IDs of removed members, and the cluster version. They are stored
+/// in the buckets `members`, `members_removed` and `cluster`.
 ///
-/// Only the apply loop writes. A reader gets all records with one volatile read.
-/// Invariant: an ID is never both a member and removed.
+/// Only the apply loop changes them. Other threads get a consistent snapshot of all three with one
+/// volatile read.
+///
+/// Invariant: no ID belongs to both a current member and a removed member.
 public final class ClusterMembership implements Membership, StatePart {
   private static final Logger LOG = LoggerFactory.getLogger(ClusterMembership.class);
   private static final byte[] CLUSTER_VERSION = utf8("clusterVersion");
 
-  /// @param list the values of `members`, cached because every linearizable read needs them
+  /// An immutable snapshot of the membership.
+  ///
+  /// @param list the values of `members`, cached because every linearizable read needs the list
   private record Records(
       NavigableMap<Long, Member> members,
       List<Member> list,
@@ -56,17 +61,18 @@ public final class ClusterMembership implements Membership, StatePart {
   // Written by the apply loop, read by any thread.
   private volatile Records records;
 
-  /// Whether this member is a learner. It is cached from `records`, because every request reads it.
+  /// Whether this member is a learner. The value is cached from `records`, because every request
+  /// checks it.
   private volatile boolean learner;
 
-  // Set before any other thread runs.
+  // Whether this member was started with `--replica`. Set before any other thread runs.
   private boolean wantsReplica;
 
   /// Creates a membership that is empty until [#load] is called.
   ///
-  /// @param fallbackMaxLearners the learner limit for an entry that carries none. Such an entry
-  ///     comes from etcd or a release before 0.5.0, in which each member checks its own flag
-  ///     (CLUS-72).
+  /// @param fallbackMaxLearners the maximum number of learners, used for a configuration change
+  ///     whose entry does not state a maximum. Such an entry comes from etcd or from an etcd-j
+  ///     release before 0.5.0, where each member checks its own `--max-learners` (CLUS-72).
   /// @param directory is notified when a member is added, changes its URLs or is removed
   public ClusterMembership(
       long self, long clusterId, int fallbackMaxLearners, PeerDirectory directory) {
@@ -77,13 +83,15 @@ public final class ClusterMembership implements Membership, StatePart {
     this.records = new Records(new TreeMap<>(Long::compareUnsigned), Set.of(), null);
   }
 
-  /// Makes this member act as a replica while it is not a voter. This does not affect how entries
-  /// are applied.
+  /// Makes this member act as a replica while it is not a voter. A replica is a learner that serves
+  /// the client requests that an etcd learner refuses. This setting does not affect how entries are
+  /// applied.
   public void serveAsReplica() {
     wantsReplica = true;
   }
 
-  /// Loads the stored records, and notifies the peer directory of them (RAFT-155).
+  /// Loads the membership from `view`, and notifies the [PeerDirectory] of all current members and
+  /// of those that are gone (RAFT-155).
   @Override
   public void load(ReadView view) {
     Records before = records;
@@ -101,7 +109,8 @@ public final class ClusterMembership implements Membership, StatePart {
     return read(view).list;
   }
 
-  /// Returns the current records, encoded as a [V2Store].
+  /// Returns the members, the removed IDs and the cluster version in the format of etcd's v2 store
+  /// (see [V2Store]).
   public byte[] v2Store() {
     Records current = records;
     return V2Store.encode(current.list, current.removed, current.clusterVersion);
@@ -112,7 +121,9 @@ public final class ClusterMembership implements Membership, StatePart {
     return view.get(Bucket.MEMBERS_REMOVED, utf8(MemberIds.hex(id))) != null;
   }
 
-  /// Adds writes to `batch` that replace the records in `view` with the members of a new cluster.
+  /// Adds writes to `batch` that make `members` the membership of a new cluster. The writes delete
+  /// all members and removed IDs that `view` contains, and store `members` and their Raft
+  /// configuration.
   public static void replaceAll(ReadView view, Collection<Member> members, WriteBatch batch) {
     for (Bucket bucket : List.of(Bucket.MEMBERS, Bucket.MEMBERS_REMOVED)) {
       view.scan(
@@ -165,8 +176,9 @@ public final class ClusterMembership implements Membership, StatePart {
     return learner;
   }
 
-  /// Also true while this member is not in the records, because a joining member replays the log
-  /// before it reaches the entry that added it.
+  /// Whether this member runs with `--replica` and is not a voter. A member that is missing from
+  /// the member list counts as a non-voter, because a joining member replays older entries before
+  /// it reaches the entry that added it.
   @Override
   public boolean isReplica() {
     return wantsReplica && (learner || member(self) == null);
@@ -187,15 +199,15 @@ public final class ClusterMembership implements Membership, StatePart {
     return records.clusterVersion;
   }
 
-  /// The result of a committed configuration change.
+  /// The result of applying a committed configuration change to the membership.
   ///
-  /// @param effective the change that Raft must apply: the original one, or a no-op if it was
-  ///     refused (RAFT-125)
-  /// @param refusal null if the change was made
+  /// @param effective the change that Raft must apply: the original change, or a no-op if the
+  ///     change was refused (RAFT-125)
+  /// @param refusal the error for the client; null if the change was made
   public record Applied(ConfChange effective, @Nullable EtcdException refusal) {}
 
-  /// Applies a committed change to the member records, and writes them to `batch`. Runs on the
-  /// apply loop.
+  /// Validates a committed configuration change. If the change is allowed, updates the membership
+  /// in memory and adds the writes to `batch`. Runs on the apply loop.
   public Applied apply(ConfChange change, WriteBatch batch) {
     ConfChange.Single single = change.changes().getFirst();
     MemberJson.Context context =
@@ -262,9 +274,9 @@ public final class ClusterMembership implements Membership, StatePart {
         .addKeyValue("local-member-id", MemberIds.hex(self));
   }
 
-  /// Called on the apply loop after Raft has applied the change that [#apply] returned. A removed
-  /// member is disconnected only at this point, because Raft's earlier messages to it report that
-  /// its removal is committed.
+  /// Disconnects a member that `effective` has removed. Runs on the apply loop, after Raft has
+  /// applied the change that [#apply] returned. The connection must stay open until then, because
+  /// the messages that Raft has already produced tell the member that its removal is committed.
   void confChangeApplied(ConfChange effective) {
     for (ConfChange.Single single : effective.changes()) {
       if (single.kind() == ConfChange.Kind.REMOVE_NODE && single.nodeId() != 0) {
@@ -273,7 +285,8 @@ public final class ClusterMembership implements Membership, StatePart {
     }
   }
 
-  /// Validates a change against the current records (CLUS-70). Returns null if it is allowed.
+  /// Validates a configuration change against the current membership (CLUS-70). Returns the error,
+  /// or null if the change is allowed.
   private @Nullable RpcError refusal(ConfChange.Single single, MemberJson.Context context) {
     long id = single.nodeId();
     if (records.removed.contains(id)) {
@@ -298,7 +311,8 @@ public final class ClusterMembership implements Membership, StatePart {
             ? RpcError.TOO_MANY_LEARNERS
             : null;
       }
-      // Two removals may both have been proposed while the cluster still had two voters.
+      // Check here that a voter remains. The check before the proposal is not enough, because the
+      // removals of the last two voters may both be proposed before either is applied.
       case REMOVE_NODE ->
           known == null
               ? RpcError.MEMBER_NOT_FOUND
@@ -330,7 +344,8 @@ public final class ClusterMembership implements Membership, StatePart {
     return ConfChange.single(change.changes().getFirst().kind(), 0, change.id(), Bytes.EMPTY);
   }
 
-  /// Sets the name and client URLs of a member that has started (RAFT-160). Runs on the apply loop.
+  /// Sets the name and the client URLs that a member publishes when it starts (RAFT-160). Does
+  /// nothing if the member is unknown. Runs on the apply loop.
   public void apply(ClusterMemberAttrSetRequest request, WriteBatch batch) {
     Member known = records.members.get(request.getMemberID());
     if (known == null) {

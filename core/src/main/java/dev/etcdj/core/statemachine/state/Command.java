@@ -8,7 +8,8 @@ import dev.etcdj.proto.membershippb.DowngradeInfoSetRequest;
 import dev.etcdj.proto.status.EtcdException;
 import java.util.List;
 
-/// The decoded request of a normal log entry, which the state machine executes.
+/// A request that the state machine executes, decoded from a normal log entry (one that is not a
+/// configuration change).
 public sealed interface Command {
   /// Puts one key.
   record Put(TxnOp.Put op) implements Command {}
@@ -16,16 +17,22 @@ public sealed interface Command {
   /// Deletes a key or a range of keys.
   record DeleteRange(TxnOp.DeleteRange op) implements Command {}
 
-  /// @param cost bytes counted against the quota; 0 when neither branch puts anything (KV-121)
+  /// Executes a transaction.
+  ///
+  /// @param cost the bytes that the transaction counts against the storage quota; 0 if neither
+  ///     branch contains a put (KV-121)
   record Txn(dev.etcdj.mvcc.txn.Txn txn, long cost) implements Command {}
 
-  /// A read that went through the log. Only old versions of etcd wrote such entries.
+  /// A range request that went through the Raft log. Only old versions of etcd wrote such entries.
   record Range(dev.etcdj.mvcc.txn.RangeQuery query) implements Command {}
 
-  /// Sets the compacted revision.
+  /// Compacts the key-value history up to `revision`.
   record Compact(long revision) implements Command {}
 
-  /// @param isTtlDecided whether the proposer has raised `ttlSeconds` to its minimum (LEASE-13)
+  /// Grants a lease.
+  ///
+  /// @param isTtlDecided whether `ttlSeconds` is final, because the proposing member has already
+  ///     applied its own minimum TTL. If false, each member applies its own minimum (LEASE-13).
   record LeaseGrant(long id, long ttlSeconds, boolean isTtlDecided) implements Command {
     public LeaseGrant(long id, long ttlSeconds) {
       this(id, ttlSeconds, false);
@@ -35,11 +42,13 @@ public sealed interface Command {
   /// Revokes a lease and deletes its keys.
   record LeaseRevoke(long id) implements Command {}
 
-  /// @param leases only the ID and the remaining TTL of each lease are set
+  /// Stores the remaining TTLs of leases, so that a new leader does not restart their full TTLs.
+  ///
+  /// @param leases the leases, with only the ID and the remaining TTL set
   record LeaseCheckpoint(List<Lease> leases) implements Command {}
 
-  /// Lists, activates or deactivates alarms. `action` and `kind` are raw protobuf enum numbers,
-  /// because an alarm of an unknown type can be stored (MAINT-33).
+  /// Lists, activates or deactivates alarms. `action` and `kind` are raw protobuf enum numbers and
+  /// not Java enums, because etcd also stores an alarm whose type is unknown (MAINT-33).
   record Alarm(int action, long memberId, int kind) implements Command {}
 
   /// Publishes a member's name and client URLs.
@@ -54,10 +63,10 @@ public sealed interface Command {
   /// Reads or changes users and roles.
   record Auth(AuthCommand request) implements Command {}
 
-  /// Has no effect on any member.
+  /// A command that does nothing except advance the consistent index.
   record Nothing() implements Command {}
 
-  /// A malformed request, which every member refuses with the same error. A request that passed
-  /// validation never decodes to this.
+  /// A malformed request, which every member refuses with the error `cause`. A request that passed
+  /// validation before it was proposed never decodes to this command.
   record Invalid(EtcdException cause) implements Command {}
 }

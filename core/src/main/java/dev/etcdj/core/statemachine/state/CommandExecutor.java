@@ -23,28 +23,37 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/// Executes the command of one entry, in one write batch that also advances the consistent index
-/// (RAFT-121). A refused command changes only that index. This class reads no clock, randomness or
-/// configuration, so that every member gets the same result.
+/// Executes the command of one log entry, in one write batch that also advances the consistent
+/// index (RAFT-121). A refused command changes only the consistent index. This class reads no
+/// clock, randomness or configuration, so that every member gets the same result.
+///
+/// `txn.commit()` and `batch.publish()` only make a write batch visible in memory. The thread
+/// `backend` writes the batch to disk later. If the member crashes before that write, the member
+/// applies the entry again from the WAL when it restarts.
 @OwnedBy("apply-loop")
 public final class CommandExecutor {
   private final ReplicatedState state;
-  // The term that was last written to the `meta` bucket; 0 if unknown, such as after a snapshot.
-  private long stampedTerm;
+  // The Raft term that was last written to the bucket `meta`. It is 0 after `resume`, so that the
+  // next entry writes its term again.
+  private long writtenTerm;
   private final WriteSetChecksums checksums = new WriteSetChecksums();
 
-  /// The size of the entry that is executed next.
+  /// The size of the log entry that is executed next.
   private long entryBytes;
 
   public CommandExecutor(ReplicatedState state) {
     this.state = state;
   }
 
-  /// Sets the size of the entry that is executed next; see [WriteBatch#setEntryBytes].
+  /// Sets the size of the log entry that is executed next. The backend uses the size to limit how
+  /// much of the log a restart must replay; see [WriteBatch#setEntryBytes].
   public void setNextEntryBytes(long bytes) {
     entryBytes = bytes;
   }
 
+  /// Executes or refuses the command of the log entry with `index` and `term`. In both cases, the
+  /// consistent index advances to `index`.
+  ///
   /// @param principal the user in the entry's header, whose permissions are checked
   public ApplyResult execute(Command command, AuthInfo principal, long index, long term) {
     EtcdException refusal = refusal(command, principal);
@@ -80,7 +89,7 @@ public final class CommandExecutor {
   }
 
   /// Checks the CORRUPT alarm, the NOSPACE alarm and the permissions, in this order (KV-23, KV-123,
-  /// KV-125). Returns null if the command may run.
+  /// KV-125). Returns the error for the client, or null if the command may run.
   private @Nullable EtcdException refusal(Command command, AuthInfo principal) {
     if (state.alarms().corrupt() && isRefusedWhenCorrupt(command)) {
       return RpcError.CORRUPT.exception();
@@ -96,7 +105,8 @@ public final class CommandExecutor {
 
   private static boolean isRefusedWhenCorrupt(Command command) {
     return switch (command) {
-      // Every replicated transaction contains a write or a nested transaction (KV-94, KV-96).
+      // Every transaction is refused like a write. A transaction goes through the Raft log only if
+      // it contains a write or a nested transaction (KV-94, KV-96).
       case Command.Put _,
           Command.Txn _,
           Command.DeleteRange _,
@@ -117,7 +127,7 @@ public final class CommandExecutor {
     };
   }
 
-  /// Returns the bytes that `command` counts against the quota (KV-121).
+  /// Returns the bytes that `command` counts against the storage quota (KV-121).
   public static long cost(Command command) {
     return switch (command) {
       case Command.Put put -> RequestCost.of(put.op());
@@ -139,6 +149,9 @@ public final class CommandExecutor {
     };
   }
 
+  /// Runs a put, a delete or a transaction in one write transaction. `txn.commit()` publishes the
+  /// changes in memory and notifies watchers; the thread `backend` writes the changes to disk
+  /// later.
   private ApplyResult write(Function<WriteTxn, OpResult> operation, long index, long term) {
     WriteTxn txn = state.kv().beginWrite();
     OpResult result;
@@ -150,13 +163,14 @@ public final class CommandExecutor {
     }
     ApplyResult outcome =
         txn.isResultTooLarge() ? resultTooLarge(txn.revision()) : new ApplyResult.Executed(result);
-    stamp(txn.batch(), index, term);
+    writeConsistentIndex(txn.batch(), index, term);
     txn.commit();
     return outcome;
   }
 
-  /// Uses the code INTERNAL, because clients treat RESOURCE_EXHAUSTED as a refusal that is safe to
-  /// retry.
+  /// Returns the error for a write that was applied, but whose result is too large to return. The
+  /// gRPC code is INTERNAL and not RESOURCE_EXHAUSTED, because clients would assume that a request
+  /// with RESOURCE_EXHAUSTED had no effect, and would retry it.
   private static ApplyResult resultTooLarge(long revision) {
     return new ApplyResult.Refused(
         new EtcdException(
@@ -175,7 +189,8 @@ public final class CommandExecutor {
     }
   }
 
-  /// Runs an operation that needs only a write batch, and no write transaction on the keys.
+  /// Runs an operation that creates no new revision of keys, and therefore needs only a write batch
+  /// and no write transaction. Then advances the consistent index and publishes the batch.
   private ApplyResult change(Function<WriteBatch, ApplyResult> operation, long index, long term) {
     WriteBatch batch = state.backend().begin();
     ApplyResult result;
@@ -184,7 +199,7 @@ public final class CommandExecutor {
     } catch (EtcdException e) {
       return refused(e, index, term);
     }
-    stamp(batch, index, term);
+    writeConsistentIndex(batch, index, term);
     batch.publish();
     return result;
   }
@@ -227,7 +242,7 @@ public final class CommandExecutor {
     keys.forEach(txn::deleteDetached);
     long revision = txn.revision();
     state.leases().remove(id, txn.batch());
-    stamp(txn.batch(), index, term);
+    writeConsistentIndex(txn.batch(), index, term);
     txn.commit();
     state.leases().keysDeleted();
     return new ApplyResult.Revoked(revision);
@@ -263,15 +278,15 @@ public final class CommandExecutor {
 
   // ---- configuration changes --------------------------------------------------------------------
 
-  /// A change that is applied to the member records, but not yet in Raft.
+  /// A configuration change that has been applied to the membership, but not yet to Raft.
   private record PendingChange(WriteBatch batch, ClusterMembership.Applied applied) {}
 
   private @Nullable PendingChange pendingChange;
 
-  /// Applies a committed change to the member records. The caller must then apply it in Raft and
-  /// call [#finishConfChange].
+  /// Applies a committed configuration change to the membership. The caller must then apply the
+  /// returned change to Raft, and call [#finishConfChange].
   ///
-  /// @return the change that Raft must apply
+  /// @return the change that Raft must apply; a no-op if `change` was refused
   public ConfChange beginConfChange(ConfChange change) {
     WriteBatch batch = state.backend().begin();
     ClusterMembership.Applied applied = state.membership().apply(change, batch);
@@ -279,7 +294,8 @@ public final class CommandExecutor {
     return applied.effective();
   }
 
-  /// Publishes the entry's write batch, after Raft has applied the change that [#beginConfChange]
+  /// Completes a configuration change: stores `confState`, advances the consistent index and
+  /// publishes the write batch. Call this after Raft has applied the change that [#beginConfChange]
   /// returned.
   public ApplyResult finishConfChange(ConfState confState, long index, long term) {
     PendingChange done = pendingChange;
@@ -287,7 +303,7 @@ public final class CommandExecutor {
       throw new InvariantViolation("no configuration change is pending");
     }
     pendingChange = null;
-    stamp(done.batch(), index, term);
+    writeConsistentIndex(done.batch(), index, term);
     Meta.putConfState(done.batch(), StoredJson.confState(confState));
     done.batch().publish();
     state.membership().confChangeApplied(done.applied().effective());
@@ -304,28 +320,30 @@ public final class CommandExecutor {
     return new ApplyResult.Refused(cause);
   }
 
-  /// Adds the entry's write set to the checksums, then writes its index and term to the same batch.
-  private void stamp(WriteBatch batch, long index, long term) {
+  /// Writes `index` to `batch` as the consistent index, and also `term` if the term has changed.
+  /// First adds the batch to the write-set checksums, which must not include those two rows.
+  private void writeConsistentIndex(WriteBatch batch, long index, long term) {
     checksums.add(index, batch);
     batch.setEntryBytes(entryBytes);
     entryBytes = 0;
-    if (term == stampedTerm) {
+    if (term == writtenTerm) {
       Meta.putConsistentIndex(batch, index);
     } else {
       Meta.putApplied(batch, index, term);
-      stampedTerm = term;
+      writtenTerm = term;
     }
   }
 
-  /// Continues from the backend's current contents, at startup or after a snapshot install.
+  /// Prepares this executor to continue from the backend's current contents. Call this at startup
+  /// and after a snapshot is installed.
   ///
-  /// @param index the index of the last entry that the backend contains
+  /// @param index the log index of the last entry that has been applied to the backend
   public void resume(long index) {
-    stampedTerm = 0;
+    writtenTerm = 0;
     checksums.restart(index);
   }
 
-  /// The write-set checksums of the entries that were executed since [#resume].
+  /// Returns the checksums of the rows that log entries have written since the last [#resume].
   public WriteSetChecksums writeSetChecksums() {
     return checksums;
   }
@@ -333,7 +351,7 @@ public final class CommandExecutor {
   /// Advances the consistent index for an entry that writes nothing else.
   public void moveIndex(long index, long term) {
     WriteBatch batch = state.backend().begin();
-    stamp(batch, index, term);
+    writeConsistentIndex(batch, index, term);
     batch.publish();
   }
 }

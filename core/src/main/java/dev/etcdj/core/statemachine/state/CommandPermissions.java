@@ -3,9 +3,10 @@ package dev.etcdj.core.statemachine.state;
 import dev.etcdj.core.statemachine.auth.Permission;
 import dev.etcdj.core.statemachine.auth.Permissions;
 
-/// Computes the permission that is checked when a command is applied (KV-23, AUTH-44). That check
-/// is needed because users and roles may have changed since the proposal. It must be exactly the
-/// same as in etcd, or the members of a mixed cluster would diverge.
+/// Computes the permission that the apply loop checks before it executes a command (KV-23,
+/// AUTH-44). The apply loop must check again, because users and roles may have changed since the
+/// command was proposed. The check must be exactly the same as in etcd. Otherwise etcd members and
+/// etcd-j members of one cluster would diverge.
 final class CommandPermissions {
   private CommandPermissions() {}
 
@@ -30,8 +31,9 @@ final class CommandPermissions {
     };
   }
 
-  /// Only root may read or change users and roles, but a user may read its own record and roles
-  /// (AUTH-60).
+  /// Returns the permission that an auth command needs (AUTH-60). Most commands need the role
+  /// `root`. A user may also read their own user record and the roles that they hold. A login and
+  /// the auth status need no permission.
   private static Permission of(AuthCommand command) {
     return switch (command) {
       case AuthCommand.Status _, AuthCommand.Authenticate _ -> Permission.NOTHING;

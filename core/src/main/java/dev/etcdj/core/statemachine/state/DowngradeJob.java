@@ -11,7 +11,7 @@ import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 
 /// Records whether the cluster is being downgraded, and to which version (CLUS-142). The apply loop
-/// changes it, and any thread may read it.
+/// changes this state, and any thread may read it.
 public final class DowngradeJob implements StatePart {
   /// Written by the apply loop, read by any thread.
   private volatile @Nullable String target;
@@ -28,7 +28,8 @@ public final class DowngradeJob implements StatePart {
     return job.get("enabled").getAsBoolean() ? job.get("target-version").getAsString() : null;
   }
 
-  /// The target version, such as `3.6.0`; null if no downgrade is in progress.
+  /// The version to which the cluster is being downgraded, such as `3.6.0`; null if no downgrade is
+  /// in progress.
   public @Nullable String target() {
     return target;
   }

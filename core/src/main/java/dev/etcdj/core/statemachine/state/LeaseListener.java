@@ -1,9 +1,9 @@
 package dev.etcdj.core.statemachine.state;
 
-/// Observes the changes that applied entries make to leases. Its methods run on the apply loop,
-/// before readers can see that the entry is applied, and must not block.
+/// Is notified of the changes that applied entries make to leases. The methods run on the apply
+/// loop, before other threads can see that the entry is applied. They must not block.
 public interface LeaseListener {
-  /// Does nothing.
+  /// A listener that ignores all events.
   LeaseListener NONE =
       new LeaseListener() {
         @Override

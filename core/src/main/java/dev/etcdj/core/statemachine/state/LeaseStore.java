@@ -17,21 +17,23 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/// The leases of the cluster and their attached keys. This class does not track time: only the
-/// leader decides when a lease expires (`Lessor`), and then proposes to revoke it.
+/// The leases of the cluster and their attached keys. This class does not track expiry. The
+/// `Lessor` on the leader decides when a lease has expired, and then proposes to revoke the lease.
 ///
-/// Thread-safe: the apply loop changes it, and any thread may read it. Its lock is last in the lock
-/// order, because no other component is called while it is held.
+/// Thread-safe: the apply loop changes the leases, and any thread may read them. This object's lock
+/// is last in the lock order, because no other component is called while the lock is held.
 public final class LeaseStore implements LeaseAttachments, LeaseKeys, StatePart {
-  /// The maximum TTL (LEASE-12).
+  /// The highest TTL that a lease may have (LEASE-12).
   public static final long MAX_TTL_SECONDS = 9_000_000_000L;
 
-  /// The heap that a lease uses on the leader, which also tracks its deadline.
+  /// The heap that one lease uses on the leader. Followers use less, because only the leader tracks
+  /// the lease's deadline.
   public static final int HEAP_BYTES_PER_LEASE = 320;
 
   private final long minTtlSeconds;
 
-  /// Written under the lock, read by every request that adds data.
+  /// The heap that all leases and their keys use. Written under this object's lock, and read
+  /// without the lock by every request that adds data.
   private volatile long heapBytes;
 
   @GuardedBy("this")
@@ -40,26 +42,29 @@ public final class LeaseStore implements LeaseAttachments, LeaseKeys, StatePart 
   @GuardedBy("this")
   private AttachedKeys attached = new AttachedKeys();
 
-  /// Whether a revoke has detached keys and not yet committed their deletion.
+  /// Whether the apply loop has detached the keys of a revoked lease, but has not yet deleted them
+  /// from the key-value store.
   @GuardedBy("this")
   private boolean deletingKeys;
 
-  /// Set during startup, before the apply loop runs.
+  /// Is notified of changes to leases. This field is set during startup, before the apply loop
+  /// runs.
   private LeaseListener listener = LeaseListener.NONE;
 
-  /// @param minTtlSeconds this member's minimum TTL. It applies to the grants that this member
-  ///     proposes, and to those whose proposer applied no minimum (LEASE-13).
+  /// @param minTtlSeconds this member's minimum TTL (LEASE-13). The minimum applies to the grants
+  ///     that this member proposes, and to grants from members that apply no minimum before
+  ///     proposing.
   public LeaseStore(long minTtlSeconds) {
     this.minTtlSeconds = minTtlSeconds;
   }
 
-  /// Returns the minimum TTL for an election timeout: 1.5 times the timeout, rounded up to whole
-  /// seconds (LIM-60).
+  /// Returns the minimum lease TTL for an election timeout: 1.5 times the timeout, rounded up to
+  /// whole seconds (LIM-60).
   public static long minTtlSeconds(long electionMillis) {
     return (electionMillis * 3 / 2 + 999) / 1_000;
   }
 
-  /// This member's minimum TTL.
+  /// This member's minimum lease TTL. A grant that requests a shorter TTL gets this TTL instead.
   public long minTtlSeconds() {
     return minTtlSeconds;
   }
@@ -69,8 +74,8 @@ public final class LeaseStore implements LeaseAttachments, LeaseKeys, StatePart 
     this.listener = listener;
   }
 
-  /// Loads the stored leases without their keys (LEASE-95). The key-value store attaches the keys
-  /// when it is opened on the same data.
+  /// Loads the stored leases without their keys (LEASE-95). The keys are attached afterwards, when
+  /// the key-value store is opened on the same backend.
   @Override
   public void load(ReadView view) {
     Map<Long, LeaseRecord> loaded = new HashMap<>();
@@ -122,18 +127,20 @@ public final class LeaseStore implements LeaseAttachments, LeaseKeys, StatePart 
     return attached.leaseOf(key);
   }
 
-  /// Like [#grantDecided], but first raises the TTL to this member's minimum. It is for entries
-  /// from etcd or a release before 0.5.0, which contain the TTL that the client requested.
+  /// Creates a lease like [#grantDecided], but first raises the TTL to this member's minimum. This
+  /// method is for entries from etcd or from an etcd-j release before 0.5.0, because those entries
+  /// contain the TTL exactly as the client requested it.
   public long grant(long id, long ttlSeconds, WriteBatch batch) {
     return grantDecided(id, Math.max(ttlSeconds, minTtlSeconds), batch);
   }
 
-  /// Creates a lease with the TTL that the proposer decided, and writes its record. Runs on the
-  /// apply loop.
+  /// Creates a lease and adds its row to `batch`. This member's minimum TTL is ignored, because the
+  /// proposing member has already applied its own minimum. Runs on the apply loop.
   ///
-  /// @return the TTL in seconds; at least 1, because a client reads 0 as an expired lease
-  /// @throws dev.etcdj.proto.status.EtcdException LEASE_TTL_TOO_LARGE, LEASE_EXIST, or
-  ///     LEASE_NOT_FOUND for the ID 0
+  /// @return the granted TTL in seconds; at least 1, because a client interprets 0 as an expired
+  ///     lease
+  /// @throws dev.etcdj.proto.status.EtcdException LEASE_TTL_TOO_LARGE if the TTL exceeds the
+  ///     maximum, LEASE_EXIST if `id` is in use, or LEASE_NOT_FOUND if `id` is 0
   long grantDecided(long id, long ttlSeconds, WriteBatch batch) {
     if (ttlSeconds > MAX_TTL_SECONDS) {
       throw RpcError.LEASE_TTL_TOO_LARGE.exception();
@@ -152,8 +159,8 @@ public final class LeaseStore implements LeaseAttachments, LeaseKeys, StatePart 
 
   /// Detaches all keys from a lease. Runs on the apply loop.
   ///
-  /// @return the keys in byte order, in which they must be deleted (LEASE-32), or null if the lease
-  ///     does not exist
+  /// @return the keys in byte order, or null if the lease does not exist. The caller must delete
+  ///     the keys in that order (LEASE-32).
   public synchronized @Nullable List<ByteString> detachKeys(long id) {
     if (!exists(id)) {
       return null;
@@ -164,18 +171,20 @@ public final class LeaseStore implements LeaseAttachments, LeaseKeys, StatePart 
     return keys;
   }
 
-  /// Records that the deletion of the keys from [#detachKeys] is committed. Runs on the apply loop.
+  /// Records that the keys that [#detachKeys] returned have been deleted from the key-value store.
+  /// Runs on the apply loop.
   public synchronized void keysDeleted() {
     deletingKeys = false;
   }
 
-  /// Whether reads may still see the keys of a lease that is being revoked.
+  /// Whether a lease is being revoked and reads may still see its keys.
   public synchronized boolean isDeletingKeys() {
     return deletingKeys;
   }
 
-  /// Removes a lease from memory, and deletes its record in the batch that deletes its keys
-  /// (LEASE-33). Runs on the apply loop.
+  /// Removes a lease from memory, and deletes its row in `batch`. The caller must delete the
+  /// lease's keys in the same batch, so that both deletions are atomic (LEASE-33). Runs on the
+  /// apply loop.
   public void remove(long id, WriteBatch batch) {
     synchronized (this) {
       if (leases.remove(id) == null) {
@@ -187,7 +196,8 @@ public final class LeaseStore implements LeaseAttachments, LeaseKeys, StatePart 
     listener.removed(id);
   }
 
-  /// Sets the remaining TTL. An unknown lease is ignored (LEASE-82). Runs on the apply loop.
+  /// Sets and stores the remaining TTL of a lease. Does nothing if the lease does not exist
+  /// (LEASE-82). Runs on the apply loop.
   public void checkpoint(long id, long remainingTtlSeconds, WriteBatch batch) {
     LeaseRecord lease;
     synchronized (this) {
@@ -223,14 +233,14 @@ public final class LeaseStore implements LeaseAttachments, LeaseKeys, StatePart 
     return attached.keysOf(id);
   }
 
-  /// A summary of a lease that has keys.
+  /// A summary of the keys that are attached to one lease.
   ///
   /// @param keys the number of attached keys
   /// @param commonPrefix the longest common prefix of those keys
   public record KeySummary(long ttlSeconds, long keys, ByteString commonPrefix) {}
 
-  /// Returns the IDs of the `limit` leases with the most keys, the largest first. It scans all
-  /// leases without holding the lock.
+  /// Returns the IDs of the `limit` leases with the most keys, in descending order of key count.
+  /// The scan over the leases runs without this object's lock.
   public List<Long> withMostKeys(int limit) {
     AttachedKeys current;
     synchronized (this) {
@@ -239,7 +249,7 @@ public final class LeaseStore implements LeaseAttachments, LeaseKeys, StatePart 
     return current.withMostKeys(limit);
   }
 
-  /// Returns the summary of a lease, or null if the lease does not exist or has no keys.
+  /// Returns a summary of a lease's keys, or null if the lease does not exist or has no keys.
   public synchronized @Nullable KeySummary keySummary(long id) {
     LeaseRecord lease = leases.get(id);
     long keys = attached.countOf(id);
@@ -259,14 +269,15 @@ public final class LeaseStore implements LeaseAttachments, LeaseKeys, StatePart 
     return List.copyOf(leases.keySet());
   }
 
-  /// Returns the heap that a key of this length uses while it is attached to a lease.
+  /// Returns the heap that is needed to record that a key of `keyBytes` is attached to a lease.
   public static long heapBytesOfKey(int keyBytes) {
-    // `AttachedKeys` stores each key in two sets. In each set, a long key fills its own block and
-    // is copied again as that block's lower bound.
+    // `AttachedKeys` stores each key in two `PackedSet`s, which makes two copies. A long key may
+    // fill a block of a set alone and is then also copied as that block's lower bound, which makes
+    // four copies.
     return (keyBytes < 1 << 10 ? 2L : 4L) * keyBytes + 40;
   }
 
-  /// The heap that all leases and their keys use. Reading it takes no lock.
+  /// Returns the heap that all leases and their keys use. Takes no lock.
   public long heapBytes() {
     return heapBytes;
   }

@@ -8,20 +8,23 @@ import java.util.Objects;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/// A sorted set of byte strings, stored contiguously in blocks. The garbage collector sees five
-/// objects for each block and none for an entry. Not thread-safe.
+/// A sorted set of byte strings, called entries. The entries are packed into byte arrays, called
+/// blocks, to reduce the work of the garbage collector: the heap holds five objects for each block
+/// and no object for an entry. Not thread-safe.
 ///
 /// Invariant: a block holds the entries from its lower bound up to the next block's lower bound.
-/// The first block's bound is the empty string, and only that block may be empty.
+/// The first block's lower bound is the empty string, and only the first block may be empty.
 final class PackedSet {
-  /// A larger block is split, because an insertion moves half of its bytes on average.
+  /// A block that grows beyond this size is split. Small blocks keep insertions cheap, because an
+  /// insertion moves half of the block's bytes on average.
   private static final int MAX_BLOCK_BYTES = 4 << 10;
 
   private static final byte[] EMPTY = {};
 
   private final NavigableMap<byte[], Block> blocks = new TreeMap<>(Arrays::compareUnsigned);
 
-  /// The block of the last operation. Operations in key order find their block without a search.
+  /// The block that the last operation used. Consecutive operations on nearby entries reuse this
+  /// block, and need no search in `blocks`.
   private Block recent = new Block(EMPTY);
 
   PackedSet() {
@@ -32,7 +35,7 @@ final class PackedSet {
     return blocks.size() == 1 && recent.size == 0;
   }
 
-  /// Adds a copy of `entry`, unless the set contains it.
+  /// Adds a copy of `entry`, unless the set already contains an equal entry.
   void add(byte[] entry) {
     Block block = blockOf(entry);
     int index = block.search(entry);
@@ -64,17 +67,19 @@ final class PackedSet {
     }
   }
 
-  /// Returns what follows `prefix` in each entry that begins with it, in byte order.
+  /// Finds the entries that begin with `prefix`, and returns them in byte order with the prefix
+  /// removed.
   List<byte[]> suffixes(byte[] prefix) {
     return collect(prefix, false);
   }
 
-  /// Removes the entries that begin with `prefix`, and returns their [#suffixes].
+  /// Removes the entries that begin with `prefix`, and returns them in byte order with the prefix
+  /// removed.
   List<byte[]> removeAll(byte[] prefix) {
     return collect(prefix, true);
   }
 
-  /// Returns the least entry that is not below `bound`, or null if there is none.
+  /// Returns the smallest entry that is greater than or equal to `bound`, or null if there is none.
   byte @Nullable [] ceiling(byte[] bound) {
     Block block = searchBlock(bound);
     int found = block.search(bound);
@@ -85,9 +90,9 @@ final class PackedSet {
     return block.next == null ? null : block.next.copy(0, 0);
   }
 
-  /// Returns the greatest entry that is below `bound`, or null if there is none.
+  /// Returns the greatest entry that is less than `bound`, or null if there is none.
   ///
-  /// @param bound null to get the greatest entry of the set
+  /// @param bound the exclusive upper bound; null to get the greatest entry of the set
   byte @Nullable [] lower(byte @Nullable [] bound) {
     var below = bound == null ? blocks : blocks.headMap(bound, false);
     for (Block block : below.descendingMap().values()) {
@@ -134,7 +139,7 @@ final class PackedSet {
     private @Nullable Block next;
     private byte[] bytes = EMPTY;
 
-    /// Entry i lies in `bytes` from `offsets[i]` to `offsets[i + 1]`.
+    /// The start of each entry in `bytes`. Entry `i` lies from `offsets[i]` to `offsets[i + 1]`.
     private int[] offsets = {0};
 
     private int size;
@@ -152,7 +157,8 @@ final class PackedSet {
           && (next == null || Arrays.compareUnsigned(entry, next.lowerBound) < 0);
     }
 
-    /// Returns the index of `entry`, or the complement of the index at which it would be.
+    /// Returns the position of `entry` in this block. If the entry is missing, returns the bitwise
+    /// complement (`~`) of the position at which it would be inserted.
     int search(byte[] entry) {
       int low = 0;
       int high = size;
@@ -209,7 +215,7 @@ final class PackedSet {
       }
     }
 
-    /// Moves the upper half of the entries to a new block.
+    /// Moves the upper half of the entries to a new block, and returns the new block.
     Block split() {
       int half = size / 2;
       Block upper = new Block(copy(half, 0));

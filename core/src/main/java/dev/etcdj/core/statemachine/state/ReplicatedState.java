@@ -6,11 +6,12 @@ import dev.etcdj.mvcc.backend.ReadView;
 import java.util.List;
 import java.util.function.Supplier;
 
-/// All state that log entries change: the keys, and each [StatePart]. A restart, a simulation and a
-/// snapshot install all load it with the same code.
+/// All state that log entries change: the key-value store, and each [StatePart], such as leases and
+/// alarms. The same code loads the state at a restart, in a simulation and from a snapshot.
 ///
-/// A snapshot install replaces the key-value store while other threads use it, so callers must call
-/// [#kv] for each use and must not keep the result. The other parts are reloaded in place.
+/// Installing a snapshot replaces the key-value store object while other threads are running.
+/// Callers must therefore call [#kv] for each use, and must not keep the result. The other parts
+/// are reloaded in place, so references to them stay valid.
 public final class ReplicatedState {
   private final Backend backend;
   private final LeaseStore leases;
@@ -20,12 +21,14 @@ public final class ReplicatedState {
   private final DowngradeJob downgrade = new DowngradeJob();
   private final List<StatePart> parts;
   private final Supplier<KvStore> openKv;
-  // Replaced by the apply loop, read by rpc threads.
+  // The apply loop replaces this store when it installs a snapshot. The threads that serve requests
+  // read the field.
   private volatile KvStore kv;
 
   /// Loads the state from `backend`.
   ///
-  /// @param openKv opens the key-value store on `backend`, and attaches its keys to `leases`
+  /// @param openKv opens the key-value store on `backend`, and attaches each stored key to its
+  ///     lease in `leases`
   public ReplicatedState(
       Backend backend,
       LeaseStore leases,
@@ -57,7 +60,8 @@ public final class ReplicatedState {
         part.load(view);
       }
     }
-    // The key-value store is opened last, because it attaches its keys to the loaded leases.
+    // Open the key-value store last. Opening it attaches keys to their leases, so the leases must
+    // already be loaded.
     return openKv.get();
   }
 
@@ -65,7 +69,8 @@ public final class ReplicatedState {
     return kv;
   }
 
-  /// The revision of the current key-value store, also after a snapshot install. Thread-safe.
+  /// Returns the current revision of the key-value store. Thread-safe, also when a snapshot
+  /// replaces that store.
   public long revision() {
     return kv.revision();
   }

@@ -4,17 +4,19 @@ import dev.etcdj.mvcc.txn.Txn;
 import dev.etcdj.mvcc.txn.TxnOp;
 import java.util.List;
 
-/// Computes the bytes that a request counts against the quota (KV-121).
+/// Computes the cost of a request, which is the number of bytes that the request counts against the
+/// storage quota (KV-121).
 public final class RequestCost {
-  /// The cost of a lease grant.
+  /// The bytes that a lease grant counts against the storage quota.
   public static final long LEASE_BYTES = 64;
 
-  /// The cost of each put in addition to its key and value.
+  /// The bytes that each put counts against the storage quota, in addition to its key and value.
   private static final long PUT_OVERHEAD_BYTES = 256;
 
   private RequestCost() {}
 
-  /// Returns the cost of a put with a key and a value of these lengths.
+  /// Returns the bytes that a put with a key and a value of these lengths counts against the
+  /// storage quota.
   public static long ofPut(int keyBytes, int valueBytes) {
     return PUT_OVERHEAD_BYTES + keyBytes + valueBytes;
   }
@@ -23,7 +25,8 @@ public final class RequestCost {
     return ofPut(put.key().size(), put.value().size());
   }
 
-  /// Returns the cost of the more expensive branch, including its nested transactions.
+  /// Returns the bytes that `txn` counts against the storage quota. That is the larger of the costs
+  /// of its two branches, including their nested transactions.
   public static long of(Txn txn) {
     return Math.max(of(txn.success()), of(txn.failure()));
   }

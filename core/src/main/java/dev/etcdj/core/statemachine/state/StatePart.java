@@ -2,12 +2,14 @@ package dev.etcdj.core.statemachine.state;
 
 import dev.etcdj.mvcc.backend.ReadView;
 
-/// A part of the replicated state. It is held in memory, and stored in its own buckets.
+/// A part of the replicated state, such as the leases or the alarms. A part is held in memory, and
+/// is also stored in buckets of the backend.
 ///
-/// Only the apply loop changes it, through methods that take the write batch of the current entry.
-/// The part's writes therefore become durable atomically with the consistent index.
+/// Only the apply loop changes a part, through methods that take the write batch of the current
+/// entry. That batch also holds the consistent index, so the part's changes and the consistent
+/// index become durable atomically.
 interface StatePart {
   /// Replaces the in-memory state with the contents of `view`. Runs on the apply loop, or before
-  /// that loop starts.
+  /// the apply loop starts.
   void load(ReadView view);
 }

@@ -9,8 +9,9 @@ import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 
-/// Encodes the JSON values in the store. Other tools read them, so the format is fixed: the keys
-/// are in the order written here, there are no spaces, and empty lists are omitted.
+/// Encodes the values that the backend stores as JSON. Other tools read these values, so the format
+/// must not change: the JSON keys keep the order in this class, there are no spaces, and empty
+/// lists are omitted.
 final class StoredJson {
   private StoredJson() {}
 
@@ -26,7 +27,8 @@ final class StoredJson {
         });
   }
 
-  /// Encodes the downgrade job for the bucket `cluster`. A job that has ended has an empty version.
+  /// Encodes the downgrade state for the bucket `cluster`. When a downgrade has ended, the target
+  /// version is stored as an empty string.
   static byte[] downgrade(DowngradeInfoSetRequest request) {
     return write(
         json -> {

@@ -6,19 +6,21 @@ import dev.etcdj.proto.check.OwnedBy;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
-/// Running checksums of the rows that applied entries wrote (their write sets). Members compare
-/// them to detect divergence. The sum at an index adds up the write-set hashes of the entries up to
-/// it.
+/// Running checksums of the rows that applied entries have written (their write sets). Members
+/// compare these checksums to detect divergence. The checksum at a log index is the sum of the
+/// write-set hashes of the entries up to that index.
 ///
-/// A single sum cannot be compared, because each member starts from 0 at startup and after a
-/// snapshot install. The difference between the sums at two indexes covers exactly the entries
-/// between them, and is the same on every member that has applied those entries.
+/// Members cannot compare a single sum, because each member starts from 0 at startup and after it
+/// installs a snapshot. Instead, they compare the difference between the sums at two log indexes.
+/// That difference covers exactly the entries between the two indexes, and is the same on every
+/// member that has applied those entries.
 ///
-/// The sums are retained for the last 65 536 indexes, and for the last 16 384 multiples of 1024.
+/// The sums are retained for the last 65,536 log indexes, and for the last 16,384 log indexes that
+/// are multiples of 1024.
 @OwnedBy("apply-loop")
 public final class WriteSetChecksums {
-  /// The version of the checksum, which defines what is hashed and how. Members with different
-  /// versions cannot compare their sums.
+  /// The version of the checksum algorithm, which defines what is hashed and how. Members with
+  /// different versions cannot compare their checksums.
   public static final int FORMAT = 2;
 
   static final int RECENT = 1 << 16;
@@ -32,17 +34,20 @@ public final class WriteSetChecksums {
   private long baseIndex;
   private long lastIndex;
 
-  /// Discards all sums and starts from 0 at `index`, the last entry that the store contains.
+  /// Discards all checksums, and starts again with the sum 0 at `index`.
+  ///
+  /// @param index the log index of the last entry that has been applied to the store
   public void restart(long index) {
     baseIndex = index;
     lastIndex = index;
     storeSum(0);
   }
 
-  /// Adds the write set of the entry at `index`.
+  /// Adds the hash of the rows that the entry at `index` wrote to the running sum. If `index` does
+  /// not directly follow [#lastIndex], calls [#restart] instead.
   ///
-  /// @param writeSet must not include the consistent index and the term, because members write
-  ///     those at different times
+  /// @param writeSet the entry's write batch. It must not yet contain the consistent index or the
+  ///     term, because different members write the term at different log indexes.
   public void add(long index, WriteBatch writeSet) {
     if (index != lastIndex + 1) {
       restart(index);
@@ -60,12 +65,12 @@ public final class WriteSetChecksums {
     }
   }
 
-  /// The index of the last entry that was added.
+  /// The log index of the last entry that the checksums cover.
   public long lastIndex() {
     return lastIndex;
   }
 
-  /// Whether the sum at `index` is retained.
+  /// Whether the checksum at the log index `index` is available from [#sumAt].
   public boolean hasSumAt(long index) {
     if (index < baseIndex || index > lastIndex) {
       return false;
@@ -74,8 +79,8 @@ public final class WriteSetChecksums {
         || (index % STRIDE == 0 && lastIndex / STRIDE - index / STRIDE < DISTANT);
   }
 
-  /// Returns the greatest index at or below `index` whose sum is retained. If there is none, it
-  /// returns the lowest retained index.
+  /// Returns the highest log index at or below `index` whose checksum is retained. If there is
+  /// none, returns the lowest log index whose checksum is retained.
   public long nearestRetainedIndex(long index) {
     if (hasSumAt(index)) {
       return index;
@@ -90,14 +95,14 @@ public final class WriteSetChecksums {
     return Math.min(lowest, first);
   }
 
-  /// Returns the sum at `index`, which must be retained.
+  /// Returns the checksum at the log index `index`. Call this only if [#hasSumAt] is true.
   public long sumAt(long index) {
     return lastIndex - index < RECENT
         ? recent[(int) (index % RECENT)]
         : distant[(int) (index / STRIDE % DISTANT)];
   }
 
-  /// Hashes the write set of one entry.
+  /// Hashes the rows that one log entry has written or deleted.
   private static final class EntryHash implements WriteBatch.Changes {
     private final CRC32C crc = new CRC32C();
     private long hash;
@@ -112,9 +117,10 @@ public final class WriteSetChecksums {
     public void change(Bucket bucket, byte[] key, byte @Nullable [] value) {
       crc.reset();
       crc.update(key);
-      // The values of lease and member rows are skipped, because they may differ between members.
-      // An older member raises a lease's TTL to its own minimum. A member that uses DNS discovery
-      // gives the others placeholder names until they publish their own (CLUS-41).
+      // Skip the values of lease rows and member rows, because they may differ between healthy
+      // members. A member of an older release raises a lease's TTL to its own minimum TTL. A member
+      // that uses DNS discovery stores placeholder names for the other members, until those members
+      // publish their names (CLUS-41).
       if (value != null && bucket != Bucket.LEASE && bucket != Bucket.MEMBERS) {
         crc.update(value);
       }
