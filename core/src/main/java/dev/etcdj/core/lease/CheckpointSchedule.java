@@ -11,24 +11,27 @@ import java.util.SequencedSet;
 import java.util.Set;
 import java.util.TreeSet;
 
-/// Decides when a lease's remaining time is written to the log (LEASE-81), and how much time a new
-/// leader gives the lease (LEASE-75). Guarded by the lock of the [Lessor].
+/// Decides when the leader writes a checkpoint, which records a lease's remaining TTL in the Raft
+/// log (LEASE-81). Also computes how much time a new leader gives each lease (LEASE-75). The lock
+/// of the [Lessor] guards this object.
 ///
-/// The first checkpoint is due when no keepalive has arrived for a little more than half of the
-/// TTL. If this leader has never renewed the lease, it is due after the maximum interval at the
-/// latest. Further checkpoints follow every tenth of the TTL, until a renewal resets the checkpoint
-/// to 0 (LEASE-54).
+/// A lease gets its first checkpoint when no keepalive has arrived for a little more than half of
+/// its TTL. If this leader has never renewed the lease, the delay is at most `maxIntervalNanos`.
+/// Further checkpoints follow every tenth of the TTL, but at least one second and at most
+/// `maxIntervalNanos` apart. A renewal resets the checkpoint: it writes a remaining TTL of 0, which
+/// means "no checkpoint" (LEASE-54).
 ///
-/// Invariant: no renewal is acknowledged while the lease has a checkpoint in the log, or while a
-/// proposed checkpoint may still be applied.
+/// Invariant: no renewal is acknowledged while the lease has a checkpoint, or while a proposed
+/// checkpoint may still be applied.
 final class CheckpointSchedule {
   private static final long SECOND = 1_000_000_000L;
 
   private final long maxIntervalNanos;
   private final long electionNanos;
 
-  /// A period without a leader counts as a failover up to this length, and as an outage beyond it.
-  /// This is also the time that a keepalive gets to reach the new leader.
+  /// The longest time without a leader that counts as a normal failover; a longer time counts as an
+  /// outage. A new leader also gives a checkpointed lease at least this much time (up to the TTL
+  /// plus one election timeout), so that the client's keepalive can reach the new leader.
   private final long failoverNanos;
 
   private final NavigableSet<LeaseDeadline> byDueTime =
@@ -38,24 +41,27 @@ final class CheckpointSchedule {
                   ? Long.compare(a.lease.id(), b.lease.id())
                   : Long.signum(a.checkpointDueNanos - b.checkpointDueNanos));
 
-  /// The leases whose checkpoint must be reset. They go first, because keepalives wait for them.
+  /// The leases whose checkpoint must be reset to 0. Resets are proposed before other checkpoints,
+  /// because the response to a keepalive waits for the reset.
   private final SequencedSet<LeaseDeadline> resets = new LinkedHashSet<>();
 
-  /// The lease IDs in proposed entries that may still be applied. The IDs of a proposal that has
-  /// timed out stay here until a later proposal is applied.
+  /// The IDs of the leases with a checkpoint that is proposed and may still be applied. If a
+  /// proposal times out, its IDs stay here until a later proposal is applied.
   private final Set<Long> inFlightIds = new HashSet<>();
 
   private boolean shortLeases;
 
-  /// @param maxIntervalNanos the maximum interval between two checkpoints of a lease. A lease with
-  ///     a TTL up to this value is called short. [Long#MAX_VALUE] turns checkpoints off
+  /// @param maxIntervalNanos the maximum interval between two checkpoints of a lease;
+  ///     [Long#MAX_VALUE] turns checkpoints off. A lease is called short if its TTL is at most this
+  ///     interval
   CheckpointSchedule(long maxIntervalNanos, long electionNanos) {
     this.maxIntervalNanos = maxIntervalNanos;
     this.electionNanos = electionNanos;
     this.failoverNanos = 4 * electionNanos;
   }
 
-  /// Turns checkpoints of short leases on, or turns them off and resets the existing ones.
+  /// Sets whether short leases, whose TTL is at most `maxIntervalNanos`, get checkpoints. Turning
+  /// this off also queues a reset to 0 for each short lease that may have a checkpoint.
   void includeShortLeases(boolean include) {
     boolean turnedOff = shortLeases && !include;
     shortLeases = include && maxIntervalNanos != Long.MAX_VALUE;
@@ -74,8 +80,8 @@ final class CheckpointSchedule {
     return lease.ttlSeconds() * SECOND <= maxIntervalNanos;
   }
 
-  /// The time after which a keepalive counts as missed: half of the TTL plus a margin. etcd's
-  /// clients renew after a third of the TTL, and many other clients after half.
+  /// Returns how long after a renewal the next keepalive counts as missed: half of the TTL plus a
+  /// margin. etcd's clients renew after a third of the TTL, and many other clients after half.
   private static long missedKeepAliveNanos(LeaseRecord lease) {
     long ttl = lease.ttlSeconds() * SECOND;
     return ttl / 2 + Math.max(SECOND, ttl / 30);
@@ -85,7 +91,8 @@ final class CheckpointSchedule {
     return Math.min(maxIntervalNanos, Math.max(SECOND, lease.ttlSeconds() * SECOND / 10));
   }
 
-  /// Returns the remaining time that a new leader gives a lease.
+  /// Returns the remaining TTL that a new leader gives a lease. A lease without a checkpoint gets
+  /// its full TTL plus one election timeout. Otherwise the result is based on the checkpoint.
   ///
   /// @param leaderlessNanos how long this member has been without a working leader
   long inheritedNanos(LeaseRecord lease, long now, long leaderlessNanos) {
@@ -94,24 +101,31 @@ final class CheckpointSchedule {
     if (remaining <= 0) {
       return ttl + electionNanos;
     }
-    // The checkpoint was taken before this member applied it, so at least `age` has passed since.
-    // That time is not subtracted after an outage, because the holder could not renew. The signs of
-    // an outage are a long time without a leader, or a checkpoint that is overdue.
+    // `age` is the time since this member applied the checkpoint, and is normally subtracted from
+    // the remaining TTL. It is not subtracted after an outage of the cluster, because the client
+    // could not renew the lease then. An outage is assumed if there was no leader for a long time,
+    // or if the next checkpoint should have arrived long ago.
     long age = lease.nanosSinceCheckpoint(now);
     boolean outage =
         leaderlessNanos > failoverNanos || age > intervalNanos(lease) + SECOND + failoverNanos;
     long leftNanos = outage ? remaining + electionNanos : remaining - age;
-    // The checkpoint may belong to a revoked lease with the same ID.
+    // The checkpoint may belong to an earlier, revoked lease with the same ID. So let the lease
+    // live for at least one full TTL after its grant.
     leftNanos = Math.max(leftNanos, ttl - lease.nanosSinceGrant(now));
     return Math.min(Math.max(leftNanos, failoverNanos), ttl + electionNanos);
   }
 
-  /// Schedules an existing lease when this member becomes the primary.
+  /// Schedules the next checkpoint of an existing lease when this member becomes the leader. The
+  /// checkpoint is due immediately if the lease already has one.
   void promoted(LeaseDeadline deadline, long now) {
     schedule(deadline, mayHaveCheckpoint(deadline) ? now : now + firstDelayNanos(deadline.lease));
   }
 
-  /// Schedules a new lease. A checkpoint in flight may belong to an earlier lease with the same ID.
+  /// Schedules the first checkpoint of a newly granted lease.
+  ///
+  /// A lease ID can be reused after a revoke. If a checkpoint of the revoked lease is proposed but
+  /// not applied yet, that checkpoint could wrongly shorten the new lease. In that case this method
+  /// also queues a reset, which clears the checkpoint.
   void granted(LeaseDeadline deadline, long now) {
     schedule(deadline, now + firstDelayNanos(deadline.lease));
     if (mayHaveCheckpoint(deadline)) {
@@ -119,14 +133,17 @@ final class CheckpointSchedule {
     }
   }
 
-  /// The delay is capped, so that a long lease without keepalives expires even if every leader
-  /// lasts less than half of its TTL.
+  /// Returns the delay until the first checkpoint of a lease that this leader has not renewed.
+  /// Without a checkpoint, each new leader restarts the lease. The delay is therefore capped, so
+  /// that an abandoned long lease expires even if the leader changes more often than every half
+  /// TTL.
   private long firstDelayNanos(LeaseRecord lease) {
     return Math.min(missedKeepAliveNanos(lease), maxIntervalNanos);
   }
 
-  /// Reschedules a lease that has inherited its remaining time from the previous leader. The time
-  /// without a keepalive under that leader counts toward the first checkpoint.
+  /// Moves the next checkpoint of a lease earlier, if needed, after the previous leader's remaining
+  /// TTL has shortened the deadline. The delay until the first checkpoint then counts from the last
+  /// keepalive that the previous leader received.
   void shortened(LeaseDeadline deadline) {
     LeaseRecord lease = deadline.lease;
     long due = deadline.expiryNanos - lease.ttlSeconds() * SECOND + missedKeepAliveNanos(lease);
@@ -135,9 +152,10 @@ final class CheckpointSchedule {
     }
   }
 
-  /// Records a keepalive.
+  /// Postpones the next checkpoint of a lease that was just renewed. If the lease may already have
+  /// a checkpoint, also queues a reset of that checkpoint to 0.
   ///
-  /// @return whether the lease's checkpoint must be reset; if so, this call has queued the reset
+  /// @return whether a reset was queued
   boolean renewed(LeaseDeadline deadline, long now) {
     schedule(deadline, now + missedKeepAliveNanos(deadline.lease));
     boolean needsReset = mayHaveCheckpoint(deadline);
@@ -176,7 +194,8 @@ final class CheckpointSchedule {
     return hasResets() || (!byDueTime.isEmpty() && byDueTime.first().checkpointDueNanos - now <= 0);
   }
 
-  /// Takes up to `max` checkpoints for the next entry. Remaining times are rounded up to seconds.
+  /// Returns up to `max` checkpoints for the next Raft entry: first the queued resets, which have a
+  /// remaining TTL of 0, then the checkpoints that are due. TTLs are rounded up to whole seconds.
   List<Lease> take(int max, long now) {
     List<Lease> taken = new ArrayList<>();
     while (taken.size() < max && hasResets()) {
@@ -196,8 +215,8 @@ final class CheckpointSchedule {
         }
       } else if (seconds > 0
           && seconds < lease.ttlSeconds()
-          // A new leader gives every lease at least `failoverNanos`, so a lease that is already at
-          // or below that needs no checkpoint.
+          // A checkpoint cannot shorten a lease below `failoverNanos`. If the last checkpoint or
+          // the full TTL is already that short, another checkpoint would gain nothing.
           && lease.remainingOrFullTtlSeconds() * SECOND > failoverNanos) {
         taken.add(checkpoint(lease, seconds));
       }
@@ -210,12 +229,13 @@ final class CheckpointSchedule {
     return Lease.newBuilder().setID(lease.id()).setRemainingTTL(seconds).build();
   }
 
-  /// Records that the latest proposal was applied. No earlier proposal can be applied after it.
+  /// Records that the latest checkpoint proposal was applied. No checkpoint is in flight after
+  /// that, because an earlier proposal cannot be applied after a later one.
   void proposalApplied() {
     inFlightIds.clear();
   }
 
-  /// Repeats a reset whose proposal has failed.
+  /// Queues the reset of a lease's checkpoint again, after the proposal with that reset has failed.
   void retryReset(LeaseDeadline deadline) {
     resets.add(deadline);
   }

@@ -3,8 +3,8 @@ package dev.etcdj.core.lease;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
-/// A binary heap of deadlines, ordered by due time. Each deadline stores its position, so a revoked
-/// lease is removed in O(log n) and leaves no stale element. Not thread-safe.
+/// A binary min-heap of lease deadlines, ordered by `dueNanos`. Each deadline stores its own index
+/// in the heap, so the deadline of a revoked lease can be removed in O(log n). Not thread-safe.
 final class DeadlineQueue {
   private @Nullable LeaseDeadline[] heap = new LeaseDeadline[64];
   private int size;
@@ -13,7 +13,8 @@ final class DeadlineQueue {
     return size == 0 ? null : heap[0];
   }
 
-  /// Adds `deadline`, or moves it after its `dueNanos` changed.
+  /// Adds `deadline` to the heap. If it is already in the heap, moves it to the position for its
+  /// current `dueNanos`.
   void put(LeaseDeadline deadline) {
     if (deadline.position < 0) {
       if (size == heap.length) {

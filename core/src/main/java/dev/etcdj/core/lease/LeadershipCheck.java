@@ -6,8 +6,9 @@ import dev.etcdj.core.consensus.read.LinearizableReads;
 import dev.etcdj.core.consensus.read.ReadCallback;
 import dev.etcdj.proto.status.EtcdException;
 
-/// Confirms that this member is still the leader (LEASE-52). Its Raft state can be stale: its disk
-/// or process may have stalled, or the other members may have elected a new leader without it.
+/// Confirms that this member is still the leader (LEASE-52). The local Raft state alone can be out
+/// of date: this member's disk or process may have stalled, or the other members may have elected a
+/// new leader without its knowledge.
 public final class LeadershipCheck {
   private final RaftHandle raft;
   private final LinearizableReads reads;
@@ -17,18 +18,20 @@ public final class LeadershipCheck {
     this.reads = reads;
   }
 
-  /// The current term.
+  /// Returns this member's current Raft term.
   long term() {
     return raft.view().term();
   }
 
-  /// Whether [#confirm] on a leader has to wait for a read-index round.
+  /// Whether the other members may have elected a new leader. If so, [#confirm] must check this
+  /// member's leadership with a quorum, by a ReadIndex request.
   boolean needsQuorum() {
     return raft.mayHaveSuccessor();
   }
 
-  /// Runs one of the two callbacks. A leader first waits for a read-index round if [#needsQuorum]
-  /// is true; otherwise the callback runs immediately.
+  /// Runs `ifLeader` if this member is the leader, and `ifNotLeader` if it is not or if the check
+  /// fails. On a leader for which [#needsQuorum] is true, the callback runs after a ReadIndex
+  /// request has completed. Otherwise the callback runs immediately.
   void confirm(Runnable ifLeader, Runnable ifNotLeader) {
     RaftView view = raft.view();
     if (!view.isLeader()) {
@@ -40,7 +43,8 @@ public final class LeadershipCheck {
           new ReadCallback() {
             @Override
             public void ready() {
-              // The read index may have come from a later leader.
+              // A successful ReadIndex request is not proof enough: this member may have become a
+              // follower meanwhile, and got the response from the new leader.
               RaftView current = raft.view();
               (current.isLeader() && current.term() == view.term() ? ifLeader : ifNotLeader).run();
             }
@@ -50,8 +54,9 @@ public final class LeadershipCheck {
               ifNotLeader.run();
             }
 
-            /// The check must not wait for the apply loop: a leader that transfers leadership
-            /// because its disk has stalled applies no entries.
+            /// Returns false, so that the leadership check does not wait for entries to be applied.
+            /// A leader whose disk has stalled applies no entries, but must still renew leases
+            /// while it transfers leadership.
             @Override
             public boolean readsStore() {
               return false;

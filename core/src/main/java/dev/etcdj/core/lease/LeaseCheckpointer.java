@@ -13,8 +13,9 @@ import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
 
-/// Proposes the checkpoints (LEASE-81) and resets (LEASE-54) that are due, on the leader. One entry
-/// is in flight at a time. Checkpoints that become due meanwhile are batched into the next entry.
+/// Proposes lease checkpoints on the leader. A checkpoint records a lease's remaining TTL in the
+/// Raft log (LEASE-81), or resets that record to 0 after a renewal (LEASE-54). Only one proposal is
+/// in flight at a time. Checkpoints that become due meanwhile are batched into the next proposal.
 public final class LeaseCheckpointer {
   private static final long POLL_INTERVAL_NANOS = 500_000_000L;
   private static final int MAX_CHECKPOINTS_PER_ENTRY = 1_000;
@@ -28,8 +29,9 @@ public final class LeaseCheckpointer {
   private final int maxPerEntry;
   private final AtomicBoolean inFlight = new AtomicBoolean();
 
-  /// @param shortLeases whether all members accept checkpoints of short leases
-  /// @param maxEntryBytes the size above which the proposer refuses an entry
+  /// @param shortLeases whether all members accept checkpoints of leases whose TTL is at most the
+  ///     maximum checkpoint interval
+  /// @param maxEntryBytes the maximum size of a Raft entry that `proposer` accepts
   public LeaseCheckpointer(
       Lessor lessor,
       LeadershipCheck leadership,
@@ -47,7 +49,8 @@ public final class LeaseCheckpointer {
             MAX_CHECKPOINTS_PER_ENTRY);
   }
 
-  /// Starts polling for due checkpoints on `timers`.
+  /// Starts a periodic task on `timers` that proposes the checkpoints that are due. A renewal that
+  /// needs a checkpoint reset triggers the proposal without waiting for that task.
   public void start(Timers timers) {
     lessor.onResetDue(this::poll);
     timers.every(

@@ -11,10 +11,10 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Supplier;
 
-/// Revokes expired leases on the leader (LEASE-35..37). It polls every half second, confirms that
-/// this member is the leader, and proposes ordinary revokes. The number of revokes in flight is
-/// limited. Completed revokes trigger the next ones, so leases that expire together do not wait for
-/// later polls.
+/// Revokes expired leases on the leader (LEASE-35..37). Every half second it checks for expired
+/// leases, confirms that this member is the leader, and proposes a `LeaseRevoke` for each. The
+/// number of revokes in flight is limited. When half of that limit is free again, it checks again
+/// at once, so that many leases that expire together are revoked without delay.
 public final class LeaseExpirer {
   private static final long POLL_INTERVAL_NANOS = 500_000_000L;
   private static final int MAX_IN_FLIGHT = 128;
@@ -27,8 +27,8 @@ public final class LeaseExpirer {
   private final AtomicInteger inFlight = new AtomicInteger();
   private final LongAdder expired = new LongAdder();
 
-  /// @param principal the user that revokes the leases; applying a revoke checks its permissions
-  ///     (AUTH-45)
+  /// @param principal the user on whose behalf leases are revoked; this user's permissions are
+  ///     checked when a revoke is applied (AUTH-45)
   /// @param retryNanos the time after which a revoke that was not applied is retried (LEASE-37)
   public LeaseExpirer(
       Lessor lessor,
@@ -55,8 +55,9 @@ public final class LeaseExpirer {
   }
 
   private void revokeOverdue() {
-    // The term is read first, so that a lease that was overdue in one term is not revoked in the
-    // next.
+    // A revoke is proposed only if this member still leads in `term`. The term is read before the
+    // expired leases, so that a lease that expired in one term is not revoked in a later term, in
+    // which the lease may have a new deadline.
     long term = leadership.term();
     List<Long> overdue = lessor.takeOverdue(MAX_IN_FLIGHT - inFlight.get(), retryNanos);
     expired.add(overdue.size());
@@ -74,12 +75,14 @@ public final class LeaseExpirer {
     }
   }
 
-  /// How many times this member has found a lease overdue, for metrics.
+  /// Returns how many times this member has found an expired lease, for metrics. A lease counts
+  /// again each time its revoke is retried.
   public long expiredTotal() {
     return expired.sum();
   }
 
-  /// Polls again when half of the capacity is free, so that one poll starts many revokes.
+  /// Checks for more expired leases when the number of revokes in flight has dropped to half of the
+  /// limit. Waiting until then lets one leadership check cover many revokes.
   private void onRevokeCompleted() {
     if (inFlight.decrementAndGet() == MAX_IN_FLIGHT / 2) {
       poll();

@@ -2,8 +2,8 @@ package dev.etcdj.core.lease;
 
 import java.util.function.Consumer;
 
-/// The local or remote leader to which [LeaseRenewals] sends requests. Each method makes one
-/// attempt, and calls `done` once, on any thread.
+/// The leader to which [LeaseRenewals] sends requests: either this member or another one. Each
+/// method makes one attempt, and calls `done` once, on any thread.
 sealed interface LeaseLeader permits LocalLeader, RemoteLeader {
   void renew(long id, Consumer<LeaseOutcome<Renewal>> done);
 

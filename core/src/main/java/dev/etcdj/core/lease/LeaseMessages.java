@@ -18,8 +18,9 @@ import java.util.Collections;
 import java.util.List;
 import java.util.stream.LongStream;
 
-/// Encodes and decodes the bodies of the [LeaseRoutes]. etcd's routes use protobuf (LEASE-90..92).
-/// A batch is a sequence of big-endian `long`s:
+/// Encodes and decodes the HTTP bodies of the lease requests that followers forward to the leader
+/// ([LeaseRoutes]). The routes that etcd also has use protobuf (LEASE-90..92). A batch of
+/// keepalives is a sequence of big-endian `long`s:
 ///
 /// ```text
 /// request    the ID of each lease
@@ -103,7 +104,8 @@ final class LeaseMessages {
         .toByteArray();
   }
 
-  /// The response includes an empty header, because an etcd follower crashes without one.
+  /// Encodes the response to a forwarded time-to-live query. The response includes an empty
+  /// `ResponseHeader`, because an etcd follower crashes if the header is missing.
   static byte[] timeToLiveResponse(long id, Lessor.TimeToLive lease) {
     return LeaseInternalResponse.newBuilder()
         .setLeaseTimeToLiveResponse(

@@ -6,7 +6,7 @@ import dev.etcdj.proto.status.RpcError;
 ///
 /// @param <T> the leader's result for a lease that exists
 public sealed interface LeaseOutcome<T> {
-  /// The leader has the lease.
+  /// The lease exists, and `value` is the leader's result for it.
   record Found<T>(T value) implements LeaseOutcome<T> {}
 
   /// The lease does not exist (LEASE-42, LEASE-63).

@@ -14,25 +14,27 @@ import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/// Sends a client's keepalive or time-to-live query to the leader, and retries until it has an
-/// outcome.
+/// Sends a client's keepalive or time-to-live query to the leader, and retries until the leader
+/// gives a result or the request times out.
 ///
-/// There is one retry rule. After [Unavailable], the request backs off and is then sent to the
-/// current leader, until it times out. The backoff starts at one millisecond, which can be enough
-/// to reset a checkpoint, and doubles up to a quarter of the election timeout.
+/// After the outcome [Unavailable], the request is sent again to whichever member is the leader
+/// then. The backoff starts at one millisecond, because the leader may only be waiting for one Raft
+/// entry that resets the lease's checkpoint. It doubles up to a quarter of the election timeout.
 ///
-/// A stream with a backlog of keepalives sends them through a second queue. An etcd leader renews
-/// only one lease per request, so that backlog would otherwise delay all other streams.
+/// If a client stream has many unanswered keepalives, its further keepalives are forwarded through
+/// a separate queue. An etcd leader renews only one lease per request, so in a shared queue that
+/// stream would delay all other streams.
 ///
-/// Thread-safe and non-blocking. The callers limit the number of requests: each client stream
-/// limits its pending keepalives.
+/// Thread-safe and non-blocking. This class does not limit the number of requests, because each
+/// client stream limits its own pending keepalives.
 public final class LeaseRenewals {
   private static final long INITIAL_BACKOFF_NANOS = 1_000_000L;
 
-  /// @param timeoutNanos the time after which a request is not retried (LEASE-43)
+  /// @param timeoutNanos how long a request is retried before it fails (LEASE-43)
   public record Limits(long timeoutNanos, long electionTimeoutNanos) {}
 
-  /// The two queues to one leader.
+  /// The two queues of requests to one remote leader. Client streams with many unanswered
+  /// keepalives use `backlog`, so that they do not delay the other streams, which use `normal`.
   private record RemoteQueues(RemoteLeader normal, RemoteLeader backlog) {
     void abandonCalls() {
       normal.abandonCalls();
@@ -47,8 +49,9 @@ public final class LeaseRenewals {
   private final PeerCalls calls;
   private final Timers timers;
 
-  /// The queues to the most recent remote leader. Racing callers may each create an instance and
-  /// use it once.
+  /// The request queues to the current remote leader; null until they are needed. Threads that race
+  /// may each create an instance. That is harmless: an overwritten instance still sends the request
+  /// that it was given.
   private final AtomicReference<@Nullable RemoteQueues> remote = new AtomicReference<>();
 
   public LeaseRenewals(
@@ -62,8 +65,8 @@ public final class LeaseRenewals {
     this.local = local;
     this.raft = raft;
     this.membership = membership;
-    // Repeating a request is safe: a second renewal only extends the lease, and a query changes
-    // nothing.
+    // These requests may be sent again after a connection breaks: a second renewal only extends the
+    // lease, and a second query changes nothing.
     this.calls = calls.repeatable();
     this.timers = timers;
   }
@@ -73,9 +76,11 @@ public final class LeaseRenewals {
     keepAlive(id, false, done);
   }
 
-  /// Renews a lease, and uses the second queue if the stream has a backlog.
+  /// Renews a lease. Calls `done` once, on any thread.
   ///
-  /// @param inBacklog whether many earlier keepalives of the same stream have no response yet
+  /// @param inBacklog whether many earlier keepalives of the same client stream have no response
+  ///     yet. If so, a follower forwards this keepalive through a separate queue, so that it does
+  ///     not delay other streams
   public void keepAlive(long id, boolean inBacklog, Consumer<LeaseOutcome<Renewal>> done) {
     new Request<Renewal>((leader, outcome) -> leader.renew(id, outcome), inBacklog, done).attempt();
   }
@@ -93,12 +98,13 @@ public final class LeaseRenewals {
     return local.ids();
   }
 
-  /// How many renewals this member has made as the leader, for metrics.
+  /// Returns how many lease renewals this member has made as the leader, for metrics.
   public long renewedTotal() {
     return local.renewedTotal();
   }
 
-  /// Fails the attempts that wait for a former leader, so that they are retried.
+  /// Fails the forwarded requests that still wait for a response from the former leader, so that
+  /// they are retried on the new leader.
   public void leaderChanged() {
     RemoteQueues former = remote.getAndSet(null);
     if (former != null) {
@@ -106,7 +112,7 @@ public final class LeaseRenewals {
     }
   }
 
-  /// Returns null if no leader is known.
+  /// Returns the leader to send a request to, or null if no leader is known.
   private @Nullable LeaseLeader leader(boolean inBacklog) {
     RaftView view = raft.view();
     if (view.isLeader()) {
@@ -129,8 +135,9 @@ public final class LeaseRenewals {
     return inBacklog ? cached.backlog() : cached.normal();
   }
 
-  /// A request and its retry state. It needs no lock: one attempt runs at a time, and scheduling
-  /// the next attempt on the timers publishes the fields.
+  /// A keepalive or query, with its retry state. The fields need no lock: only one attempt runs at
+  /// a time, and scheduling a retry on `timers` makes them visible to the thread that runs the
+  /// retry.
   private final class Request<T> {
     private final BiConsumer<LeaseLeader, Consumer<LeaseOutcome<T>>> send;
     private final boolean inBacklog;

@@ -12,20 +12,21 @@ import dev.etcdj.proto.status.RpcError;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
 
-/// Serves the keepalives and queries that other members forward to the leader (LEASE-90..92). Both
-/// etcd and etcd-j followers retry a failed request. [LeaseMessages] defines the formats.
+/// The leader's HTTP handlers for the keepalives and time-to-live queries that followers forward
+/// (LEASE-90..92). The handlers do not retry, because both etcd and etcd-j followers retry a failed
+/// request. [LeaseMessages] defines the formats.
 public record LeaseRoutes(LocalLeader leader) {
-  /// etcd's route for one keepalive.
+  /// The path for forwarding one keepalive. etcd uses the same path.
   static final String KEEP_ALIVE = "/leases";
 
-  /// etcd's route for a time-to-live query.
+  /// The path for forwarding a time-to-live query. etcd uses the same path.
   static final String INTERNAL = "/leases/internal";
 
-  /// The route for a batch of keepalives. Leaders serve it since release 0.4.0.
+  /// The path for forwarding a batch of keepalives. Only etcd-j 0.4.0 and later serve it.
   static final String BATCH = "/members/waiting-renewals";
 
-  /// The batch route that followers up to release 0.4.0 try first. Its response has 0 for each
-  /// lease that was not renewed.
+  /// The older path for a batch of keepalives, which followers up to etcd-j 0.4.0 try first. The
+  /// response on this path has the TTL 0 for each lease that was not renewed, whatever the cause.
   static final String OLD_BATCH = "/members/renewals";
 
   public void addTo(BiConsumer<String, PeerCalls.Handler> routes) {

@@ -15,16 +15,19 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Preserves the remaining time of leases across a leader transfer. Otherwise each new leader would
-/// restart all leases (LEASE-75), and with frequent transfers the lock of a dead client would never
-/// expire.
+/// Sends the remaining TTL of each lease to the new leader during a leader transfer. Otherwise each
+/// new leader would restart all leases with their full TTL (LEASE-75), and with frequent transfers
+/// the lease of a dead client would never expire.
 ///
-/// The old leader posts the times to its successor after it has stepped down, so it cannot renew a
-/// lease after that. The times do not go through the log, for two reasons. The old leader's disk
-/// may be the cause of the transfer. Also, etcd with the feature gate LeaseCheckpoint off would
-/// shorten later renewals to the checkpointed time. If the times are lost, leases only live longer.
+/// The old leader sends the TTLs over HTTP after it has stepped down, so it cannot renew a lease
+/// whose TTL it has already sent. If the request is lost, the only effect is that leases live
+/// longer.
+///
+/// The TTLs are not written to the Raft log as checkpoints, for two reasons. First, the transfer
+/// may be happening because the old leader's disk has stalled. Second, an etcd member with the
+/// feature gate LeaseCheckpoint off would renew a lease only to its checkpointed TTL.
 public final class LeaseTimeTransfer {
-  /// The path on which the successor receives the times. etcd does not have this route.
+  /// The HTTP path on which the new leader receives the remaining TTLs. etcd does not serve it.
   public static final String PATH = "/members/lease-times";
 
   private static final Logger LOG = LoggerFactory.getLogger(LeaseTimeTransfer.class);
@@ -35,7 +38,8 @@ public final class LeaseTimeTransfer {
   private final Timers timers;
   private final long electionNanos;
 
-  /// The times that were sent. They are kept until the next leader is known.
+  /// The remaining TTLs that were sent to the target of the leader transfer. They are kept until
+  /// the next leader is known, because another member may win the election.
   @OwnedBy("raft-loop")
   private @Nullable RemainingTimes pending;
 
@@ -46,17 +50,18 @@ public final class LeaseTimeTransfer {
       Lessor lessor, Membership membership, PeerCalls peers, Timers timers, long electionNanos) {
     this.lessor = lessor;
     this.membership = membership;
-    // Repeating a request is safe: the receiver applies each lease's time only once, and only if it
-    // comes from the previous term.
+    // These requests may be sent again after a connection breaks: the receiver uses the TTL of each
+    // lease only once, and only if the sender was the leader directly before the receiver.
     this.calls = new MemberCalls(membership, peers).repeatable();
     this.timers = timers;
     this.electionNanos = electionNanos;
   }
 
-  /// Stops renewing leases and sends their remaining times to `successor`. Runs on the Raft loop,
-  /// before the lessor is notified that this member has stepped down.
+  /// Stops renewing leases and sends their remaining TTLs to `successor`. Runs on the Raft loop. It
+  /// must run before [Lessor#leadershipChanged], which discards the deadlines.
   ///
-  /// @return a future that completes when the times are sent, or after half an election timeout
+  /// @return a future that completes when sending has succeeded or failed, or after half an
+  ///     election timeout at the latest
   public CompletableFuture<Void> send(long successor) {
     RemainingTimes times = lessor.resign();
     pending = times;
@@ -64,8 +69,8 @@ public final class LeaseTimeTransfer {
     return send(times, successor);
   }
 
-  /// Passes the times to the actual new leader if the successor has lost the election. Runs on the
-  /// Raft loop.
+  /// If the target of a leader transfer has lost the election, passes the remaining TTLs of the
+  /// leases to the member that has won, which may be this member. Runs on the Raft loop.
   public void leadershipChanged(RaftView view) {
     RemainingTimes times = pending;
     if (times == null || !view.hasLeader()) {
@@ -113,7 +118,9 @@ public final class LeaseTimeTransfer {
         });
   }
 
-  /// Handles a request with the previous leader's remaining times. Thread-safe.
+  /// Handles an HTTP request to [#PATH]. During a leader transfer, the old leader uses this request
+  /// to tell the new leader how much time each lease has left. Responds with 200 if the [Lessor]
+  /// accepts the data, 409 if it refuses the data, and 400 if the body is invalid. Thread-safe.
   public void serve(byte[] body, PeerCalls.ResponseCallback callback) {
     RemainingTimes times = RemainingTimes.decode(membership.clusterId(), body);
     if (times == null) {

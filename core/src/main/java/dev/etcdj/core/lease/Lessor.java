@@ -19,16 +19,16 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /// Tracks when each lease expires. Only the leader has these deadlines. They are kept in memory,
-/// and keepalives extend them. The set of leases is replicated through the log ([LeaseStore]).
+/// and keepalives extend them. Which leases exist is replicated through Raft ([LeaseStore]).
 ///
-/// Only this class decides whether this member is the primary, which expires and renews leases. The
-/// member is the primary from when it has applied the first entry of its term ([#termBegan]) until
-/// it loses leadership ([#leadershipChanged]).
+/// As in etcd, the member that expires and renews leases is called the primary. A leader becomes
+/// the primary when it has applied the first entry of its term ([#termBegan]). It stops being the
+/// primary when it loses leadership ([#leadershipChanged]). Only this class tracks that role.
 ///
 /// Invariant: the primary has one deadline for each lease in the store. Other members have none.
 ///
-/// Thread-safe: any thread may call a method, unless its comment names a thread. The only lock is a
-/// leaf lock: no callback runs and no other lock is taken while it is held.
+/// Thread-safe: any thread may call a method, unless the method's comment names a thread. While
+/// this object's lock is held, no callback runs and no other lock is taken.
 public final class Lessor implements LeaseListener {
   private static final long NANOS_PER_SECOND = 1_000_000_000L;
 
@@ -53,36 +53,42 @@ public final class Lessor implements LeaseListener {
   @GuardedBy("this")
   private long ledTerm;
 
-  /// The latest term whose first entry this member has applied since it loaded its store, or 0.
+  /// The latest term whose first entry this member has applied; 0 if it has applied no such entry
+  /// since the store was loaded.
   @GuardedBy("this")
   private long appliedTerm;
 
-  /// The last term before `appliedTerm` that had a primary; `appliedTerm - 1` if that is unknown.
+  /// The last term before `appliedTerm` whose leader committed an entry, and so may have renewed
+  /// leases. It is `appliedTerm - 1` if this member does not know that term.
   @GuardedBy("this")
   private long previousTerm;
 
-  /// The last term whose leader began a leader transfer to this member, or -1.
+  /// The term of the last leader that began to transfer leadership to this member; -1 if none did.
   @GuardedBy("this")
   private long expectedTerm = -1;
 
   @GuardedBy("this")
   private long promotedNanos;
 
-  /// The start of the current period without a working leader; null while there is one. A leader
-  /// counts as working once this member has applied the first entry of its term.
+  /// The time since which this member has had no working leader; null while it has one. A leader
+  /// counts as working once this member has applied the first entry of that leader's term.
   @GuardedBy("this")
   private @Nullable Long leaderlessSinceNanos;
 
-  /// Set at startup, and read by the threads that renew leases.
+  /// Runs when a renewal must wait for the lease's checkpoint to be reset. The field is volatile
+  /// because it is set at startup and read by the threads that renew leases.
   private volatile Runnable resetListener = () -> {};
 
-  /// The remaining times that a previous leader sent before this member was promoted.
+  /// The remaining TTLs that a previous leader has sent. They are kept here until this member
+  /// becomes the primary.
   @GuardedBy("this")
   private final List<RemainingTimes> receivedTimes = new ArrayList<>();
 
-  /// @param leases the store; the caller must register this lessor with it ([LeaseStore#listen])
+  /// @param leases the lease store; the caller must register this lessor as the store's listener
+  ///     ([LeaseStore#listen])
   /// @param appliedIndex reads this member's applied index without a lock
-  /// @param checkpointNanos the maximum interval between checkpoints; [Long#MAX_VALUE] for none
+  /// @param checkpointNanos the maximum interval between two checkpoints of a lease;
+  ///     [Long#MAX_VALUE] turns checkpoints off
   public Lessor(
       LeaseStore leases,
       LongSupplier appliedIndex,
@@ -98,8 +104,8 @@ public final class Lessor implements LeaseListener {
 
   // ---- leadership -------------------------------------------------------------------------------
 
-  /// Records the current leader. A member that loses leadership stops expiring leases (LEASE-77).
-  /// Runs on the Raft loop.
+  /// Records a change of leader or term. If this member has lost leadership, it drops all deadlines
+  /// and stops expiring leases (LEASE-77). Runs on the Raft loop.
   public synchronized void leadershipChanged(RaftView view) {
     if (ledTerm != 0 && (!view.isLeader() || view.term() != ledTerm)) {
       ledTerm = 0;
@@ -115,11 +121,13 @@ public final class Lessor implements LeaseListener {
     }
   }
 
-  /// Demotes this member, so that it renews no more leases. Runs on the Raft loop.
+  /// Makes this member stop renewing and expiring leases, for a leader transfer. Runs on the Raft
+  /// loop.
   ///
-  /// @return the remaining time of each lease; empty if this member was not the primary
+  /// @return the remaining TTL of each lease; no leases if this member was not the primary
   RemainingTimes resign() {
-    // The index is read first, so that the deadlines reflect every entry up to it.
+    // The applied index is read before the deadlines, so that the deadlines include every grant and
+    // revoke up to that index.
     long applied = appliedIndex.getAsLong();
     List<RemainingTimes.Remaining> remaining = new ArrayList<>();
     long term;
@@ -137,14 +145,16 @@ public final class Lessor implements LeaseListener {
     return new RemainingTimes(term, applied, remaining);
   }
 
-  /// Records that the leader of `term` is transferring leadership to this member, and will send the
-  /// remaining times.
+  /// Records that the leader of `term` is transferring leadership to this member. That leader is
+  /// expected to send the remaining TTLs of the leases.
   public synchronized void expectRemainingTimes(long term) {
     expectedTerm = term;
   }
 
-  /// Whether the previous leader's remaining time for a lease may still arrive. A time-to-live
-  /// query must wait for it, because a restarted TTL cannot be shortened once a client has seen it.
+  /// Whether this member has just become the leader through a leader transfer, and still waits for
+  /// the old leader to send the remaining TTL of this lease. The wait lasts at most one election
+  /// timeout. A time-to-live query must wait too, because a deadline cannot be shortened once a
+  /// client has seen it.
   synchronized boolean awaitsRemainingTime(long id) {
     LeaseDeadline deadline = deadlines.get(id);
     return deadline != null
@@ -153,10 +163,12 @@ public final class Lessor implements LeaseListener {
         && nanoClock.getAsLong() - promotedNanos < electionTimeoutNanos;
   }
 
-  /// Receives all or part of the result of a leader's [#resign]. The times take effect only if this
-  /// member is the very next primary, because a primary in between may have renewed any lease.
+  /// Accepts the remaining TTLs, or a part of them, that an old leader got from [#resign]. They
+  /// shorten the deadlines now, or when this member becomes the primary. They are used only if this
+  /// member directly follows the sender, because a leader in between may have renewed any lease.
   ///
-  /// @return false if the times are too old, or cover more leases than this member can have
+  /// @return false if the TTLs are from too old a term, or if more parts have arrived than the
+  ///     number of leases requires
   boolean inherit(RemainingTimes times) {
     int maxParts = leases.count() / RemainingTimes.MAX_PER_REQUEST + 2;
     synchronized (this) {
@@ -178,15 +190,16 @@ public final class Lessor implements LeaseListener {
     long now = nanoClock.getAsLong();
     for (RemainingTimes.Remaining remaining : times.leases()) {
       LeaseDeadline deadline = deadlines.get(remaining.id());
-      // If the lease was granted after the sender's applied index, the sender's time belongs to an
-      // earlier lease with the same ID.
+      // Skip a lease that was granted after the sender's applied index: the TTL that was sent
+      // belongs to an earlier lease with the same ID.
       if (deadline == null
           || !deadline.provisional
           || deadline.lease.grantIndex() > times.appliedIndex()) {
         continue;
       }
-      // A keepalive that the transfer has delayed needs extra time to arrive. A lease gets that
-      // time only once between two renewals, or frequent transfers would keep it alive.
+      // The leader transfer may have delayed a keepalive, so a lease that is about to expire gets
+      // one extra election timeout. It gets the extra time only once between two renewals.
+      // Otherwise frequent transfers would keep the lease alive forever.
       boolean extend = !remaining.extended() && remaining.nanos() < 2 * electionTimeoutNanos;
       long left = remaining.nanos() + (extend ? electionTimeoutNanos : 0);
       deadline.extended = extend || remaining.extended();
@@ -208,19 +221,20 @@ public final class Lessor implements LeaseListener {
     checkpoints.clear();
   }
 
-  /// Records that the first entry of `term` is applied. If this member leads in that term, it
-  /// starts to expire leases (LEASE-75). Each lease restarts with its full TTL, unless it has a
-  /// checkpoint or the previous leader has sent its remaining time ([#inherit]). Runs on the apply
-  /// loop.
+  /// Records that this member has applied the first entry of `term`. If this member is the leader
+  /// of `term`, it starts to renew and expire leases (LEASE-75). Each lease then restarts with its
+  /// full TTL, unless the lease has a checkpoint or the previous leader has sent its remaining TTL
+  /// ([#inherit]). Runs on the apply loop.
   ///
-  /// @return whether this member leads in that term
+  /// @return whether this member is the leader of `term`
   public boolean termBegan(long term) {
-    // Only the apply loop adds and removes leases, so this list stays valid outside the lock.
+    // This list needs no lock to stay valid: only the apply loop adds and removes leases, and this
+    // method runs on the apply loop.
     List<LeaseRecord> all = leases.all();
     synchronized (this) {
       if (term != appliedTerm) {
-        // A leader becomes the primary only after its first entry is committed, so the log shows
-        // every term that had one.
+        // A leader renews leases only after its first entry is committed. So no lease was renewed
+        // in the terms between these two, which have no entry in the log.
         previousTerm = appliedTerm != 0 ? appliedTerm : term - 1;
         appliedTerm = term;
       }
@@ -296,16 +310,18 @@ public final class Lessor implements LeaseListener {
 
   // ---- expiry -----------------------------------------------------------------------------------
 
-  /// Whether a lease may be overdue.
+  /// Whether [#takeOverdue] may find an expired lease. The result can be a false positive, because
+  /// a keepalive does not update the deadline queue.
   synchronized boolean hasOverdue() {
     LeaseDeadline first = queue.first();
     return first != null && first.dueNanos - nanoClock.getAsLong() <= 0;
   }
 
-  /// Whether an expired lease or its keys may still exist. Scans all leases.
+  /// Whether a lease has expired but is not revoked yet, or a revoke is still deleting the keys of
+  /// a lease. Scans all leases.
   public boolean hasExpired() {
-    // A revoke removes the deadline before it commits the deletion of the keys, so check in that
-    // order.
+    // A revoke first removes the deadline and then commits the deletion of the keys. The two checks
+    // run in the same order, so that they cannot both miss a revoke in progress.
     return hasExpiredDeadline() || leases.isDeletingKeys();
   }
 
@@ -314,8 +330,9 @@ public final class Lessor implements LeaseListener {
     return deadlines.values().stream().anyMatch(deadline -> deadline.expiryNanos - now <= 0);
   }
 
-  /// Returns the IDs of overdue leases, which the caller must revoke. A lease that still exists
-  /// after `retryNanos` is returned again. The list is empty if this member is not the primary.
+  /// Returns the IDs of up to `max` expired leases, which the caller must revoke. A lease that
+  /// still exists after `retryNanos` is returned again. The list is empty if this member is not the
+  /// leader.
   public synchronized List<Long> takeOverdue(int max, long retryNanos) {
     List<Long> overdue = new ArrayList<>();
     long now = nanoClock.getAsLong();
@@ -323,7 +340,8 @@ public final class Lessor implements LeaseListener {
         first != null && first.dueNanos - now <= 0 && overdue.size() < max;
         first = queue.first()) {
       if (first.expiryNanos - now > 0) {
-        // A keepalive changes only the expiry time, so the queue is updated here.
+        // The lease was renewed after it was queued. A keepalive does not update the queue, so the
+        // lease is moved to its new position here.
         first.dueNanos = first.expiryNanos;
       } else {
         first.dueNanos = now + retryNanos;
@@ -336,35 +354,39 @@ public final class Lessor implements LeaseListener {
 
   // ---- checkpoints ------------------------------------------------------------------------------
 
-  /// Whether a checkpoint or a reset may be due.
+  /// Whether it may be time to write or to reset the checkpoint of any lease.
   synchronized boolean hasCheckpointsDue() {
     return checkpoints.hasDue(nanoClock.getAsLong());
   }
 
-  /// Whether the checkpoint of any lease must be reset.
+  /// Whether the checkpoint of any lease is waiting to be reset to 0.
   synchronized boolean hasResetsDue() {
     return checkpoints.hasResets();
   }
 
-  /// Sets the listener that runs, on the renewing thread, when a renewal needs a checkpoint reset.
+  /// Sets the listener that runs when a renewal must wait for the lease's checkpoint to be reset to
+  /// 0. The listener runs on the thread that renews the lease.
   void onResetDue(Runnable listener) {
     resetListener = listener;
   }
 
-  /// Sets whether short leases get checkpoints. This requires that all members accept them.
+  /// Sets whether leases whose TTL is at most the maximum checkpoint interval get checkpoints too.
+  /// Pass true only if all members accept checkpoints of such leases.
   synchronized void checkpointShortLeases(boolean allowed) {
     checkpoints.includeShortLeases(allowed);
   }
 
-  /// Takes the checkpoints and resets for one entry. If the list is not empty, the caller must call
+  /// Returns up to `max` checkpoints that are due, to be proposed in one Raft entry. A remaining
+  /// TTL of 0 resets a checkpoint. If the list is not empty, the caller must call
   /// [#checkpointsCompleted] before it calls this method again.
   synchronized List<Lease> takeCheckpoints(int max) {
     return checkpoints.take(max, nanoClock.getAsLong());
   }
 
-  /// Reports the outcome of proposing the checkpoints from [#takeCheckpoints].
+  /// Records the outcome of proposing the checkpoints from [#takeCheckpoints]. If the proposal has
+  /// failed, the resets among those checkpoints are queued again.
   ///
-  /// @param applied false if the proposal has failed, though its entry may still be applied
+  /// @param applied false if the proposal has failed; its entry may still be applied later
   synchronized void checkpointsCompleted(List<Lease> taken, boolean applied) {
     if (applied) {
       checkpoints.proposalApplied();
@@ -380,9 +402,13 @@ public final class Lessor implements LeaseListener {
 
   // ---- clients ----------------------------------------------------------------------------------
 
-  /// Extends the expiry time to now + TTL. An overdue lease is never revived: the outcome is
-  /// [Unavailable] until it is revoked (LEASE-53). A lease with a checkpoint is extended, but the
-  /// outcome is [Unavailable] until the checkpoint is reset (LEASE-54).
+  /// Renews a lease, so that it expires no earlier than one TTL from now. The outcome is
+  /// [Unavailable] in three cases:
+  ///
+  /// - This member is not the leader, or has not applied the first entry of its term.
+  /// - The lease has expired but is not revoked yet. It is not renewed (LEASE-53).
+  /// - The lease may have a checkpoint. It is renewed, but the checkpoint must be reset to 0 before
+  ///   the client is told so (LEASE-54).
   LeaseOutcome<Renewal> renew(long id) {
     synchronized (this) {
       if (!primary) {
@@ -397,8 +423,9 @@ public final class Lessor implements LeaseListener {
         return new Unavailable<>(RpcError.TIMEOUT);
       }
       long ttl = deadline.lease.ttlSeconds();
-      // A deposed leader can still renew the lease until its election timeout ends. The promotion
-      // added extra time to cover that, so a renewal must not shorten the deadline.
+      // A renewal never shortens the deadline. A new leader adds one election timeout to the TTL,
+      // because the old leader may still acknowledge keepalives for that long. That extra time must
+      // be kept.
       deadline.expiryNanos = now + Math.max(ttl * NANOS_PER_SECOND, deadline.expiryNanos - now);
       deadline.extended = false;
       deadline.provisional = false;
@@ -413,7 +440,8 @@ public final class Lessor implements LeaseListener {
 
   /// The result of a time-to-live query.
   ///
-  /// @param remainingSeconds the time until expiry, truncated; 0 or less if overdue (LEASE-62)
+  /// @param remainingSeconds the time until the lease expires, truncated to whole seconds; 0 or
+  ///     less if the lease has expired (LEASE-62)
   public record TimeToLive(
       boolean primary,
       boolean found,
@@ -421,7 +449,8 @@ public final class Lessor implements LeaseListener {
       long remainingSeconds,
       List<ByteString> keys) {}
 
-  /// Returns the time to live of a lease, and its keys if `withKeys` is set.
+  /// Returns the time to live of a lease, and its keys if `withKeys` is set. A member that is not
+  /// the leader reports only whether the lease exists.
   public TimeToLive timeToLive(long id, boolean withKeys) {
     boolean isPrimary;
     LeaseDeadline deadline;
@@ -430,7 +459,8 @@ public final class Lessor implements LeaseListener {
       isPrimary = primary;
       deadline = deadlines.get(id);
       if (deadline != null) {
-        // The client may rely on this response, so the deadline must not be shortened later.
+        // The client may rely on the TTL that it is told, so the previous leader's remaining TTL
+        // must not shorten this deadline later.
         deadline.provisional = false;
         remaining = (deadline.expiryNanos - nanoClock.getAsLong()) / NANOS_PER_SECOND;
       }
@@ -442,7 +472,8 @@ public final class Lessor implements LeaseListener {
     return new TimeToLive(true, true, deadline.lease.ttlSeconds(), remaining, keys);
   }
 
-  /// Returns the IDs of all leases. The primary sorts them by remaining time (LEASE-70).
+  /// Returns the IDs of all leases. On the leader, the lease that expires first comes first
+  /// (LEASE-70).
   public List<Long> ids() {
     synchronized (this) {
       if (primary) {

@@ -11,9 +11,10 @@ import java.util.List;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Consumer;
 
-/// Renews leases and reports their time to live on the leader, for its own clients and for other
-/// members (LEASE-50..54, LEASE-61). It does not wait for a pending revoke or checkpoint reset; the
-/// caller retries instead. Thread-safe and non-blocking.
+/// Renews leases and reports their time to live while this member is the leader (LEASE-50..54,
+/// LEASE-61). The requests come from this member's clients and from followers. If a renewal would
+/// have to wait for a revoke or for a checkpoint reset, the outcome is [Unavailable] and the caller
+/// retries. Thread-safe and non-blocking.
 public final class LocalLeader implements LeaseLeader {
   private final Lessor lessor;
   private final LeadershipCheck leadership;
@@ -21,8 +22,8 @@ public final class LocalLeader implements LeaseLeader {
   private final boolean fastKeepAlive;
   private final LongAdder renewed = new LongAdder();
 
-  /// @param fastKeepAlive whether a known lease is renewed without waiting for the committed
-  ///     entries to be applied
+  /// @param fastKeepAlive whether the renewal of an existing lease is acknowledged without waiting
+  ///     until all committed entries are applied
   public LocalLeader(
       Lessor lessor, LeadershipCheck leadership, CommittedWait committed, boolean fastKeepAlive) {
     this.lessor = lessor;
@@ -36,11 +37,13 @@ public final class LocalLeader implements LeaseLeader {
     renewAll(List.of(id), outcomes -> done.accept(outcomes.getFirst()));
   }
 
+  /// Renews several leases with one leadership check.
+  ///
   /// @param done receives the outcomes in the order of `ids`
   void renewAll(List<Long> ids, Consumer<List<LeaseOutcome<Renewal>>> done) {
     if (leadership.needsQuorum()) {
-      // The leases are extended first, so that they do not expire during the read-index round. Only
-      // the response has to wait for the quorum.
+      // Confirming leadership with a quorum takes a network round trip. Extend the leases first, so
+      // that they do not expire meanwhile. Only the response has to wait for the quorum.
       var _ = extend(ids);
     }
     leadership.confirm(
@@ -68,7 +71,10 @@ public final class LocalLeader implements LeaseLeader {
         });
   }
 
-  /// A follower may have acknowledged a grant that this member has not applied yet (LEASE-50).
+  /// Whether to wait until all committed entries are applied, and then renew the lease again
+  /// (LEASE-50). Always true if `fastKeepAlive` is off. Otherwise true only if the lease was not
+  /// found: the lease may be missing only because a follower answered the client's grant request
+  /// before this leader applied the grant.
   private boolean needsApply(LeaseOutcome<Renewal> outcome) {
     return !fastKeepAlive || outcome instanceof NotFound;
   }

@@ -6,30 +6,36 @@ import java.util.List;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/// The remaining times of the leases when a leader stepped down.
+/// The remaining TTL of each lease at the moment when a leader stepped down. That leader sends this
+/// record to the next leader.
 ///
 /// On the wire, each field is a big-endian `long`:
 /// ```
 /// cluster id | term | applied index | (lease id | remaining nanos)*
 /// ```
 ///
-/// No lease has the ID 0. A pair with that ID is a separator: the leases after it are `extended`.
-/// Release 0.2.0 skips the separator, as it skips any unknown lease.
+/// No lease has the ID 0, so a pair with that ID serves as a separator: the leases after it have
+/// the flag `extended` set. etcd-j 0.2.0 ignores the separator, as it ignores any unknown lease ID.
 ///
 /// @param term the term in which the sender was the leader
-/// @param appliedIndex the sender had applied all grants and revokes up to this index
+/// @param appliedIndex the sender's applied index; `leases` reflects all grants and revokes up to
+///     this Raft index
 record RemainingTimes(long term, long appliedIndex, List<Remaining> leases) {
-  /// The number of leases that fit into the 64 KiB limit of a request on the peer port.
+  /// The maximum number of leases in one request. It keeps the body below 64 KiB, which is the size
+  /// limit for requests on the peer port.
   static final int MAX_PER_REQUEST = 4_000;
 
   private static final int HEADER_BYTES = 3 * Long.BYTES;
   private static final int LEASE_BYTES = 2 * Long.BYTES;
 
-  /// @param nanos 0 for a lease that is overdue
-  /// @param extended whether a leader transfer has added time since the last renewal
+  /// The remaining TTL of one lease.
+  ///
+  /// @param nanos the time until the lease expires; 0 if it has already expired
+  /// @param extended whether the lease has been given extra time for a leader transfer since its
+  ///     last renewal
   record Remaining(long id, long nanos, boolean extended) {}
 
-  /// Encodes up to [#MAX_PER_REQUEST] leases, starting at position `from`.
+  /// Encodes one request body, with up to [#MAX_PER_REQUEST] leases from index `from` of `leases`.
   byte[] encode(long clusterId, int from) {
     List<Remaining> part = leases.subList(from, Math.min(leases.size(), from + MAX_PER_REQUEST));
     ByteBuffer out = ByteBuffer.allocate(HEADER_BYTES + (part.size() + 1) * LEASE_BYTES);
@@ -41,7 +47,7 @@ record RemainingTimes(long term, long appliedIndex, List<Remaining> leases) {
     return out.array();
   }
 
-  /// Returns null if `body` is malformed or belongs to another cluster.
+  /// Decodes a request body. Returns null if `body` is malformed or comes from another cluster.
   static @Nullable RemainingTimes decode(long clusterId, byte[] body) {
     ByteBuffer in = ByteBuffer.wrap(body);
     if (body.length < HEADER_BYTES

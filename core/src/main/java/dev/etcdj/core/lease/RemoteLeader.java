@@ -13,13 +13,15 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 
-/// Forwards keepalives and time-to-live queries to the leader of one term (LEASE-55, LEASE-92).
+/// Forwards keepalives and time-to-live queries from a follower to the leader (LEASE-55, LEASE-92).
+/// Each instance is used for one Raft term.
 ///
-/// Only a few requests are in flight at a time. Keepalives queue up meanwhile and are sent as a
-/// batch, which lists each lease once. A leader without the batch route gets one request per lease,
-/// and those requests share a few connections.
+/// The number of keepalive requests in flight is limited. Further keepalives wait in a queue, and
+/// are then sent as one batch that lists each lease once. A leader that does not support batches,
+/// such as etcd, gets one request per lease, over a small pool of connections.
 ///
-/// Thread-safe. The callers limit the queue: each client stream limits its pending keepalives.
+/// Thread-safe. The queue has no limit of its own, because each client stream limits its pending
+/// keepalives.
 final class RemoteLeader implements LeaseLeader {
   enum Route {
     BATCH(LeaseRoutes.BATCH, LeaseMessages.MAX_BATCH_LEASES, 4),
@@ -36,8 +38,8 @@ final class RemoteLeader implements LeaseLeader {
     }
   }
 
-  /// The queued keepalives of one lease. There can be several, because a client sends another
-  /// keepalive when a response is late.
+  /// The callbacks of the queued keepalives for one lease. There can be several, because a client
+  /// sends another keepalive when a response is late.
   private record Waiters(long id, List<Consumer<LeaseOutcome<Renewal>>> callbacks) {
     void accept(LeaseOutcome<Renewal> outcome) {
       callbacks.forEach(callback -> callback.accept(outcome));
@@ -50,7 +52,8 @@ final class RemoteLeader implements LeaseLeader {
   private final LeaseRenewals.Limits limits;
   private final LongSupplier nanoClock;
 
-  /// The calls that await a response. The thread that removes a call from this set completes it.
+  /// The callbacks of the requests that await the leader's response. Only the thread that removes a
+  /// callback from this set runs it, so each callback runs once.
   private final Set<PeerCalls.ResponseCallback> pendingCalls = ConcurrentHashMap.newKeySet();
 
   @GuardedBy("this")
@@ -79,7 +82,8 @@ final class RemoteLeader implements LeaseLeader {
     return term == leaderTerm && urls.equals(leaderUrls);
   }
 
-  /// Fails the pending calls, so that they are retried on the new leader even if the old one hangs.
+  /// Fails all requests that await this leader's response, so that they are retried on the new
+  /// leader even if this leader never responds.
   void abandonCalls() {
     for (PeerCalls.ResponseCallback call : List.copyOf(pendingCalls)) {
       complete(call, 0, new byte[0]);
@@ -126,7 +130,8 @@ final class RemoteLeader implements LeaseLeader {
         usedRoute == Route.BATCH
             ? LeaseMessages.encodeBatch(ids)
             : LeaseMessages.keepAliveRequest(ids.getFirst()),
-        // A leader of release 0.4.0 may hold a batch for one election timeout.
+        // The timeout is two election timeouts, because a leader that runs etcd-j 0.4.0 may delay
+        // its response to a batch by one election timeout.
         2 * limits.electionTimeoutNanos(),
         (status, body) -> {
           if (usedRoute == Route.BATCH && status == 404) {
@@ -147,8 +152,9 @@ final class RemoteLeader implements LeaseLeader {
         });
   }
 
-  /// Switches to etcd's route. The refused leases return to the front of the queue, because a
-  /// stream sends its responses in order.
+  /// Switches to one request per lease, as in etcd, after the leader has refused a batch with HTTP
+  /// 404. The leases of that batch return to the front of the queue. Their keepalives are the
+  /// oldest, and a client stream must answer its keepalives in order.
   private synchronized void useEtcdRoute(List<Waiters> refused) {
     inFlight--;
     route = Route.ETCD;
@@ -160,8 +166,10 @@ final class RemoteLeader implements LeaseLeader {
     }
   }
 
-  /// @return the queued keepalives if the leader did not respond. The caller fails them, because
-  ///     the leader may have changed
+  /// Records that a keepalive request has completed. If the leader did not respond (`status` is 0),
+  /// also empties the queue, because the leader may have changed.
+  ///
+  /// @return the keepalives that were removed from the queue; the caller must fail them
   private synchronized List<Waiters> onBatchCompleted(int status) {
     inFlight--;
     return status == 0 ? take(Integer.MAX_VALUE) : List.of();
@@ -173,8 +181,8 @@ final class RemoteLeader implements LeaseLeader {
     post(
         LeaseRoutes.INTERNAL,
         LeaseMessages.timeToLiveRequest(id, withKeys),
-        // A response with many keys takes long. The other half of the timeout is left for a retry
-        // on another connection.
+        // One attempt gets half of the total timeout. That allows for a slow response with many
+        // keys, and leaves time for a retry on another connection.
         limits.timeoutNanos() / 2,
         (status, body) -> done.accept(LeaseMessages.timeToLiveOutcome(status, body)));
   }

@@ -1,7 +1,9 @@
 package dev.etcdj.core.lease;
 
-/// A guarantee that a lease lives for `ttlSeconds` after `sinceNanos`.
+/// The result of a successful keepalive: the lease does not expire until at least `ttlSeconds`
+/// after `sinceNanos`.
 ///
 /// @param ttlSeconds the granted TTL, which is positive
-/// @param sinceNanos a time on this member's clock that is not later than the renewal
+/// @param sinceNanos a time on this member's monotonic clock, at or before the moment when the
+///     leader renewed the lease
 public record Renewal(long ttlSeconds, long sinceNanos) {}

@@ -1,14 +1,16 @@
 /// Tracks lease deadlines on the leader, renews leases and revokes the expired ones. Followers
-/// forward renewals to the leader. The set of leases is replicated state, in `LeaseStore`.
+/// forward keepalives to the leader. Which leases exist is replicated state, which `LeaseStore`
+/// holds.
 ///
 /// To follow a keepalive, read [LeaseRenewals] (finds the leader and retries), `RemoteLeader`
-/// (forwards), [LeaseRoutes], [LocalLeader], [LeadershipCheck] and [Lessor] (the deadlines).
+/// (forwards to the leader), [LeaseRoutes] (receives on the leader), [LocalLeader],
+/// [LeadershipCheck] and [Lessor] (holds the deadlines).
 ///
-/// Then read [LeaseExpirer] (proposes an ordinary revoke), [LeaseTimeTransfer] (sends the remaining
-/// times to the next leader), `CheckpointSchedule` and [LeaseCheckpointer] (write the remaining
-/// times to the log, in case the leader crashes).
+/// Then read [LeaseExpirer] (revokes expired leases), [LeaseTimeTransfer] (sends the remaining TTLs
+/// to the next leader), `CheckpointSchedule` and [LeaseCheckpointer] (write the remaining TTLs to
+/// the Raft log, so that they survive a crash of the leader).
 ///
-/// Renewals run on the caller's event loop. Retries and expiry start on the `timers` thread. No
+/// A renewal starts on the caller's event loop. Retries and expiry start on the `timers` thread. No
 /// method blocks.
 @NullMarked
 package dev.etcdj.core.lease;

@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 public final class AuthCommands {
   private AuthCommands() {}
 
-  /// Returns the auth command in an entry, or null if the entry holds another kind of request.
+  /// Converts `request` into an auth command. Returns null if it is not an auth request.
   static @Nullable AuthCommand of(InternalRaftRequest request) {
     if (request.hasAuthenticate()) {
       var login = request.getAuthenticate();
@@ -75,7 +75,8 @@ public final class AuthCommands {
     return null;
   }
 
-  /// Decodes a hash, which entries store as base64. Returns null if the text is not valid base64.
+  /// Decodes a password hash, which Raft entries store as base64. Returns null if the text is not
+  /// valid base64.
   private static @Nullable ByteString hash(String base64) {
     try {
       return ByteString.copyFrom(Base64.getDecoder().decode(base64));
@@ -88,15 +89,16 @@ public final class AuthCommands {
     return Base64.getEncoder().encodeToString(hash.getBytes(StandardCharsets.US_ASCII));
   }
 
-  /// Returns the request to propose. It holds only the hash, so that no password reaches the WAL
-  /// (AUTH-10).
+  /// Returns a copy of `request` with the password replaced by its hash. The copy is what gets
+  /// proposed, so that no password is written to the WAL (AUTH-10).
   ///
   /// @param hash the bcrypt hash as text; empty for a user without a password
   public static AuthUserAddRequest withHash(AuthUserAddRequest request, String hash) {
     return request.toBuilder().clearPassword().setHashedPassword(base64(hash)).build();
   }
 
-  /// Returns the request to propose, with the hash instead of the password.
+  /// Returns a copy of `request` with the password replaced by its hash. The copy is what gets
+  /// proposed, so that no password is written to the WAL.
   ///
   /// @param hash the bcrypt hash as text; empty for an empty password (AUTH-15)
   public static AuthUserChangePasswordRequest withHash(

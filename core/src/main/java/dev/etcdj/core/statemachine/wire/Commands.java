@@ -24,7 +24,7 @@ import dev.etcdj.proto.status.RpcError;
 import java.util.ArrayList;
 import java.util.List;
 
-/// Converts protobuf requests into commands and into the store's request types.
+/// Converts protobuf requests into state machine commands and into the MVCC store's request types.
 public final class Commands {
   private static final SortOrder[] ORDERS = SortOrder.values();
   private static final SortTarget[] TARGETS = SortTarget.values();
@@ -61,7 +61,8 @@ public final class Commands {
     return new TxnOp.DeleteRange(request.getKey(), request.getRangeEnd(), request.getPrevKv());
   }
 
-  /// Converts a transaction. Returns [Command.Invalid] if one of its operations is empty (KV-78).
+  /// Converts a transaction into a command. Returns [Command.Invalid] if any operation, including a
+  /// nested one, has no request set (KV-78).
   public static Command txn(TxnRequest request) {
     if (hasEmptyOp(request)) {
       return new Command.Invalid(RpcError.KEY_NOT_FOUND.exception());
@@ -89,7 +90,7 @@ public final class Commands {
     return false;
   }
 
-  /// Converts a transaction into the store's type. None of its operations may be empty.
+  /// Converts a transaction into the MVCC store's type. Every operation must have a request set.
   public static Txn convert(TxnRequest request) {
     List<TxnCompare> compares = new ArrayList<>(request.getCompareCount());
     for (var compare : request.getCompareList()) {
@@ -113,7 +114,8 @@ public final class Commands {
     return ops;
   }
 
-  /// An operand that does not match the compare's target is ignored (KV-86).
+  /// Converts one comparison of a transaction. If the operand is not of the kind that the target
+  /// needs, such as a version for the target VALUE, 0 or empty bytes are used instead (KV-86).
   private static TxnCompare compare(dev.etcdj.proto.etcdserverpb.Compare from) {
     Target target =
         switch (from.getTarget()) {
@@ -145,12 +147,14 @@ public final class Commands {
     return new TxnCompare(from.getKey(), from.getRangeEnd(), target, operator, number, value);
   }
 
-  /// Returns the number of bytes that a put counts against the quota (KV-121).
+  /// Returns the number of bytes that a put counts against the storage quota (KV-121).
   public static long cost(PutRequest put) {
     return RequestCost.ofPut(put.getKey().size(), put.getValue().size());
   }
 
-  /// Returns the same cost as [RequestCost#of(Txn)], for a transaction that is not validated yet.
+  /// Returns the number of bytes that a transaction counts against the storage quota. The result
+  /// equals [RequestCost#of(Txn)], but this method also accepts a request that is not validated
+  /// yet.
   public static long cost(TxnRequest request) {
     return Math.max(requestCost(request.getSuccessList()), requestCost(request.getFailureList()));
   }

@@ -13,22 +13,22 @@ import dev.etcdj.proto.etcdserverpb.InternalRaftRequest;
 import dev.etcdj.proto.etcdserverpb.RequestHeader;
 import java.io.IOException;
 
-/// Decodes the data of a normal entry, which is a serialized `InternalRaftRequest`.
+/// Decodes the data of a normal Raft entry, which is a serialized `InternalRaftRequest`.
 public final class EntryDecoder {
-  /// The protobuf recursion limit. Transactions can nest as deeply as the limit on operations
-  /// allows, and each level takes two messages.
+  /// The recursion limit of the protobuf parser. It is high because only the limit on operations
+  /// per transaction bounds how deeply transactions nest, and each level adds two nested messages.
   private static final int MAX_DEPTH = 1_000;
 
   private static final EntryHeader NO_HEADER = new EntryHeader(0, 0, AuthInfo.NONE);
 
-  /// Discards unknown fields: no command uses them, and they take many times their size on the
-  /// heap.
+  /// A parser that discards unknown protobuf fields. No command needs them, and once parsed they
+  /// take many times their serialized size on the heap.
   private static final Parser<InternalRaftRequest> PARSER =
       DiscardUnknownFieldsParser.wrap(InternalRaftRequest.parser());
 
   private EntryDecoder() {}
 
-  /// Returns the header of an entry without decoding its request.
+  /// Returns the request type, request ID and user of a Raft entry, without decoding the request.
   public static EntryHeader header(byte[] data) throws IOException {
     CodedInputStream in = CodedInputStream.newInstance(data);
     long id = 0;
@@ -75,10 +75,10 @@ public final class EntryDecoder {
     return new EntryHeader(0, id, anonymous ? AuthInfo.NONE : new AuthInfo(user, authRevision));
   }
 
-  /// Decodes the command in an entry. Its keys and values share memory with `data`.
+  /// Decodes the command in a Raft entry. The command's keys and values share memory with `data`.
   ///
-  /// @throws InvariantViolation if this version cannot execute the command. Skipping it would make
-  ///     this member diverge from the members that can
+  /// @throws InvariantViolation if this release cannot execute the command. Skipping the command
+  ///     would make this member's state differ from that of the members that execute it
   public static Command command(byte[] data) throws IOException {
     if (V2Requests.isV2(data)) {
       return V2Requests.command(data);
@@ -132,8 +132,8 @@ public final class EntryDecoder {
   }
 
   private static CodedInputStream input(byte[] data) {
-    // Protobuf avoids copying only if it knows that the input is immutable. It always copies from a
-    // plain array.
+    // Wrap the array in a ByteString, so that parsed keys and values are not copied. Protobuf
+    // shares memory only with input that it knows is immutable, and never with a plain array.
     CodedInputStream in = UnsafeByteOperations.unsafeWrap(data).newCodedInput();
     in.enableAliasing(true);
     in.setRecursionLimit(MAX_DEPTH);

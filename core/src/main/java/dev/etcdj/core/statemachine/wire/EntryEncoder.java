@@ -8,8 +8,9 @@ import dev.etcdj.proto.etcdserverpb.RequestHeader;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 
-/// Wraps a request in a serialized `InternalRaftRequest`. The request's bytes are copied as the
-/// client sent them. They have already been parsed once, so every member decodes the same request.
+/// Builds the data of a Raft entry: a serialized `InternalRaftRequest` that wraps one request. The
+/// request's bytes are copied as the client sent them. This member has already parsed those bytes,
+/// so they are known to be valid, and every member decodes the same request from them.
 public final class EntryEncoder {
   private EntryEncoder() {}
 
@@ -27,7 +28,8 @@ public final class EntryEncoder {
                 + header];
     CodedOutputStream out = CodedOutputStream.newInstance(entry);
     try {
-      // Fields are written in ascending order of their numbers, as all other writers of entries do.
+      // Write the fields in ascending order of field number, as etcd and generated protobuf code
+      // do.
       if (field < InternalRaftRequest.HEADER_FIELD_NUMBER) {
         out.writeByteArray(field, body);
       }

@@ -2,7 +2,7 @@ package dev.etcdj.core.statemachine.wire;
 
 import dev.etcdj.core.statemachine.auth.AuthInfo;
 
-/// The metadata of an entry.
+/// The metadata of the request in a Raft entry.
 ///
 /// @param requestField the number of the command's field in `InternalRaftRequest`; 0 if there is
 ///     none

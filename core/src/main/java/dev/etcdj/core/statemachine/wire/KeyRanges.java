@@ -5,8 +5,9 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /// A set of keys, stored as half-open ranges. Overlapping ranges are merged, so a lookup costs
-/// O(log n). A range end of one zero byte is taken literally and does not mean "no end", so such a
-/// range is empty (KV-77).
+/// O(log n). Elsewhere in etcd, a range end of one zero byte means "no upper bound". This class
+/// treats that end as an ordinary key, so the range is empty, as in etcd's check for duplicate keys
+/// in a transaction (KV-77).
 public final class KeyRanges {
   // Maps the start of each range to its end. The ranges neither overlap nor touch.
   private final TreeMap<ByteString, ByteString> endByStart = new TreeMap<>(KeyRanges::compare);

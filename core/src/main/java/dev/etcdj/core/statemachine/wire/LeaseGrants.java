@@ -7,12 +7,14 @@ import dev.etcdj.proto.etcdserverpb.InternalRaftRequest;
 import dev.etcdj.proto.etcdserverpb.LeaseGrantRequest;
 import java.io.IOException;
 
-/// Lets the proposer of a grant decide its TTL, so that members with different election timeouts
-/// store the same lease (LEASE-13).
+/// Lets the member that proposes a lease grant decide the final TTL. Each member derives a minimum
+/// TTL from its own election timeout (LEASE-13). If each member applied its own minimum, members
+/// could store different TTLs for the same lease.
 ///
-/// The proposer raises the TTL to its own minimum, and sets field 1000 of the request as a flag.
-/// etcd and releases before 0.5.0 ignore that field. The flag is needed because their entries hold
-/// the TTL that the client requested, while their responses report the raised TTL.
+/// The proposing member raises the TTL to its minimum, and sets protobuf field 1000 of the request
+/// to mark the TTL as final. etcd and etcd-j before 0.5.0 neither set nor read that field. They
+/// propose the TTL that the client requested, but report the raised TTL to the client, so a TTL
+/// without the mark must still be raised when the grant is applied.
 public final class LeaseGrants {
   private static final int TTL_DECIDED_FIELD_NUMBER = 1000;
 
@@ -24,10 +26,11 @@ public final class LeaseGrants {
 
   private LeaseGrants() {}
 
-  /// Returns the request to propose.
+  /// Returns the grant request to propose. Its TTL is raised to at least `minTtlSeconds` and is
+  /// marked as final.
   ///
   /// @param ttlSeconds the TTL that the client requested
-  /// @param minTtlSeconds the proposer's minimum
+  /// @param minTtlSeconds this member's minimum lease TTL
   public static LeaseGrantRequest decide(long id, long ttlSeconds, long minTtlSeconds) {
     return LeaseGrantRequest.newBuilder()
         .setID(id)
@@ -36,8 +39,8 @@ public final class LeaseGrants {
         .build();
   }
 
-  /// Whether the grant in an entry has the flag. It reads the raw bytes, because [EntryDecoder]
-  /// discards unknown fields.
+  /// Whether the lease grant in `entry` has protobuf field 1000, which marks its TTL as final. This
+  /// method reads the raw bytes, because the parser in [EntryDecoder] discards unknown fields.
   static boolean isTtlDecided(byte[] entry) throws IOException {
     CodedInputStream in = CodedInputStream.newInstance(entry);
     if (!skipTo(InternalRaftRequest.LEASE_GRANT_FIELD_NUMBER, in)) {

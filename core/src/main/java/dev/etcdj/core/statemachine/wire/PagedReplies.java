@@ -8,13 +8,14 @@ import dev.etcdj.proto.wire.WireMessage;
 import java.io.IOException;
 import java.util.List;
 
-/// Builds read responses that fetch their key-values from the store, one page at a time, while they
-/// are serialized. A response can be serialized more than once. Serializing throws an
-/// `EtcdException` if the response's revision has been compacted meanwhile.
+/// Builds responses to reads without holding all key-values in memory. Such a response fetches its
+/// key-values from the store, one page at a time, while it is being serialized. It can be
+/// serialized more than once. Serializing throws an `EtcdException` if the revision of the read has
+/// been compacted meanwhile.
 public final class PagedReplies {
   private PagedReplies() {}
 
-  /// A response, and the ranges that it reads.
+  /// A response, and the key ranges that it reads from the store while it is being serialized.
   public record Reply(WireMessage message, List<PagedRange> ranges) {
     /// The maximum heap memory that the response uses while it is serialized.
     public long heapBytes() {

@@ -13,8 +13,9 @@ import dev.etcdj.raft.log.Entry;
 import dev.etcdj.raft.log.EntryType;
 import java.util.List;
 
-/// Encodes configuration changes in etcd's log format: `raftpb.ConfChange` for a single step, and
-/// `raftpb.ConfChangeV2` for a joint change (RAFT-171). Fields with a zero value are omitted.
+/// Encodes and decodes Raft configuration changes in etcd's format: `raftpb.ConfChange` for a
+/// change of one member, and `raftpb.ConfChangeV2` for a change by joint consensus (RAFT-171).
+/// Fields with a zero value are omitted.
 public final class RaftpbConfChangeCodec implements ConfChangeCodec {
   @Override
   public Bytes encode(ConfChange change) {

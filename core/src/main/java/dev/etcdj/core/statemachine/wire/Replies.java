@@ -23,7 +23,8 @@ import org.jspecify.annotations.Nullable;
 public final class Replies {
   private Replies() {}
 
-  /// A `RangeResponse`. In a range stream, only the last chunk has a `header` (KV-56).
+  /// A `RangeResponse`. In a `RangeStream` call, `header` is null in every chunk except the last
+  /// (KV-56).
   public record Range(
       byte @Nullable [] header, List<byte[]> kvs, boolean more, long count, int size)
       implements WireMessage {
@@ -66,8 +67,9 @@ public final class Replies {
     }
   }
 
-  /// A `RangeResponse` that copies its key-values directly from the store. It must be serialized
-  /// while `range` is open. Its size is available at any time.
+  /// A `RangeResponse` that copies its key-values directly from the store's memory when it is
+  /// serialized. It must be serialized before `range` is closed, but its size can be read later
+  /// too.
   public record RangeInPlace(byte[] header, RangeView range, int size) implements WireMessage {
     public RangeInPlace(byte[] header, RangeView range) {
       this(header, range, size(header, range));
@@ -115,8 +117,9 @@ public final class Replies {
     writeInt64(out, RangeResponse.COUNT_FIELD_NUMBER, count);
   }
 
-  /// Caps a size at the largest message that gRPC can send (LIM-3). The caller checks for this
-  /// value, because it can respond with an error.
+  /// Caps `size` at [Integer#MAX_VALUE], the size limit of a gRPC message (LIM-3). This method does
+  /// not throw. The code that sends the response treats that value as "too large" and fails the
+  /// call.
   static int capped(long size) {
     return (int) Math.min(size, Integer.MAX_VALUE);
   }
@@ -181,8 +184,8 @@ public final class Replies {
       this(header, result.succeeded(), wrap(result.responses()));
     }
 
-    /// Creates a response that copies its key-values directly from the store. It must be serialized
-    /// while `txn` is open.
+    /// Creates a response that copies its key-values directly from the store's memory when it is
+    /// serialized. It must be serialized before `txn` is closed.
     public Txn(byte[] header, TxnView txn) {
       this(header, txn.succeeded(), txn.ranges().stream().map(Txn::inPlace).toList());
     }
@@ -260,7 +263,7 @@ public final class Replies {
 
   /// A message that wraps one other message: a `ResponseOp` or a `RangeStreamResponse`.
   public record Wrapped(int field, WireMessage inner) implements WireMessage {
-    /// One chunk of a `RangeStream`.
+    /// Wraps `range` in a `RangeStreamResponse`, as one chunk of a `RangeStream` call.
     public static Wrapped chunk(Range range) {
       return new Wrapped(RangeStreamResponse.RANGE_RESPONSE_FIELD_NUMBER, range);
     }

@@ -6,6 +6,8 @@ import dev.etcdj.proto.etcdserverpb.InternalRaftRequest;
 public final class RequestNames {
   private RequestNames() {}
 
+  /// Returns the name of a request type, or "Unknown".
+  ///
   /// @param field the number of the request's field in `InternalRaftRequest`
   public static String of(int field) {
     return switch (field) {

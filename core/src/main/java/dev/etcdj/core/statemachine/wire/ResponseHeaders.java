@@ -17,14 +17,15 @@ public final class ResponseHeaders {
   private final LongSupplier term;
   private final byte[] ids;
 
-  /// Caches the last header, because all watchers of one change get the same header, and so do all
-  /// reads between two changes. Threads share this field without a lock: a stale value only causes
-  /// a cache miss.
+  /// The most recently encoded header. Caching it pays off because all watch responses for one
+  /// revision have the same header, and so do all reads between two writes. Threads share this
+  /// field without a lock: a stale value only causes a cache miss.
   private Encoded last = new Encoded(-1, -1, EMPTY);
 
   private record Encoded(long revision, long term, byte[] header) {}
 
-  /// @param term supplies the term to report; it is called for each header
+  /// @param term supplies the Raft term for the header; it is called each time a header is
+  ///     requested
   public ResponseHeaders(long clusterId, long memberId, LongSupplier term) {
     this.clusterId = clusterId;
     this.memberId = memberId;
@@ -48,7 +49,8 @@ public final class ResponseHeaders {
     return cached.header;
   }
 
-  /// Returns a serialized header with only a revision, for an operation in a transaction (KV-13).
+  /// Returns a serialized header in which only the revision is set. The response to an operation
+  /// inside a transaction has this kind of header (KV-13).
   static byte[] revisionOnly(long revision) {
     return encode(EMPTY, revision, 0);
   }
@@ -77,7 +79,8 @@ public final class ResponseHeaders {
     return header;
   }
 
-  /// Returns a header as a protobuf message. Calls that report no revision pass 0 (KV-14).
+  /// Returns a header as a protobuf message. Pass 0 for an RPC whose header has no revision, such
+  /// as `MemberList` (KV-14).
   public ResponseHeader message(long revision) {
     return ResponseHeader.newBuilder()
         .setClusterId(clusterId)

@@ -11,14 +11,16 @@ import dev.etcdj.raft.log.Entry;
 import dev.etcdj.raft.log.EntryType;
 import java.io.IOException;
 
-/// Recognises the entries whose cost does not grow with the store, without decoding them. These are
-/// puts, lease grants, deletes of a single key, and non-nested transactions on single keys.
+/// Recognizes the Raft entries that are cheap to apply however large the store is, without fully
+/// decoding them. These are entries of at most 64 KiB that hold a put, a lease grant, a delete of a
+/// single key, or a transaction that has no key ranges and no nested transactions.
 public final class SmallEntries {
 
   private static final int MAX_BYTES = 64 << 10;
 
-  /// The kind of a field: either a nested message that must be inspected, or a field whose cost is
-  /// known to be small or large.
+  /// How [#isSmall(Entry)] treats a protobuf field. A `SMALL` field is skipped, and a `LARGE` field
+  /// means that the entry is not small. Each other constant names a nested message whose fields
+  /// must be inspected.
   private enum FieldKind {
     ENTRY,
     TXN,
@@ -32,8 +34,8 @@ public final class SmallEntries {
 
   private SmallEntries() {}
 
-  /// An empty entry is not small, because a new leader iterates over all leases when it applies
-  /// one.
+  /// Whether `entry` is cheap to apply however large the store is. An empty entry does not count as
+  /// cheap: it begins a term, and a new leader iterates over all leases when it applies that entry.
   public static boolean isSmall(Entry entry) {
     int length = entry.data().length();
     if (entry.type() != EntryType.NORMAL || length == 0 || length > MAX_BYTES) {

@@ -7,7 +7,7 @@ import dev.etcdj.proto.mvccpb.KeyValue;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 
-/// Reads individual fields of a stored value, which is a serialized `KeyValue`.
+/// Reads a single field of a serialized `KeyValue` from the store, without parsing the rest.
 public final class StoredKeyValue {
   private StoredKeyValue() {}
 

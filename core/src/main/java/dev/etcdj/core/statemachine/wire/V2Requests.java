@@ -15,8 +15,9 @@ import java.nio.charset.StandardCharsets;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/// Decodes the two v2 requests that etcd 3.5 writes even when its v2 API is off: a member's
-/// attributes and the cluster version. A log can still hold them after an upgrade from 3.5.
+/// Decodes the two v2 requests that etcd 3.5 proposes even when its v2 API is off: one sets a
+/// member's attributes, and the other sets the cluster version. The Raft log can still hold these
+/// requests after an upgrade from 3.5.
 ///
 /// Source: `Request` in etcd 3.6 api/etcdserverpb/etcdserver.proto; server/etcdserver/apply_v2.go.
 public final class V2Requests {
@@ -29,8 +30,8 @@ public final class V2Requests {
 
   private V2Requests() {}
 
-  /// Whether the entry is a v2 request. A v2 request begins with its ID and its method, and no v3
-  /// request uses the field number of the method.
+  /// Whether the Raft entry holds a request in etcd's v2 format. A v2 request begins with protobuf
+  /// field 1 (the ID) and field 2 (the method). No v3 request uses field 2.
   public static boolean isV2(byte[] data) throws IOException {
     if (data.length == 0 || data[0] != ID_TAG) {
       return false;
@@ -39,7 +40,9 @@ public final class V2Requests {
     return in.skipField(in.readTag()) && WireFormat.getTagFieldNumber(in.readTag()) == METHOD;
   }
 
-  /// @throws InvariantViolation if the entry holds a client's request to the v2 API
+  /// Converts a v2 request that sets the cluster version or a member's attributes into a command.
+  ///
+  /// @throws InvariantViolation for any other v2 request, such as a client's request to the v2 API
   static Command command(byte[] data) throws IOException {
     UnknownFieldSet fields = UnknownFieldSet.parseFrom(data);
     String method = text(fields, METHOD);

@@ -10,7 +10,8 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 
-/// A `WatchResponse` assembled from events that are encoded once for all watchers.
+/// A `WatchResponse` built from events that are already serialized, so that an event is encoded
+/// only once however many watchers receive it.
 public record WatchReply(
     byte[] header,
     long watchId,
@@ -57,7 +58,7 @@ public record WatchReply(
                 events));
   }
 
-  /// Converts `message` into a response with the matching header.
+  /// Converts `message` into a response, and takes the response header from `headers`.
   public static WatchReply of(ResponseHeaders headers, WatchMessage message) {
     return switch (message) {
       case WatchMessage.Events events ->
@@ -100,7 +101,7 @@ public record WatchReply(
               true,
               cancelled.reason().getBytes(StandardCharsets.UTF_8),
               0);
-      // The header of this response has revision 0 (WATCH-33).
+      // As in etcd, the response that reports a compaction has revision 0 in its header (WATCH-33).
       case WatchMessage.Compacted compacted ->
           control(
               headers.encode(0),

@@ -5,12 +5,13 @@
 /// (membership changes), [Replies] and [WatchReply] (responses built from stored bytes),
 /// [ResponseHeaders].
 ///
-/// The package starts no threads. Its classes are immutable values or functions, except
-/// [ResponseHeaders], which is thread-safe, and [KeyRanges], which is not.
+/// The package starts no threads. Its classes are immutable or stateless, except [ResponseHeaders],
+/// which is thread-safe, and [KeyRanges], which is not.
 ///
-/// Invariants: stored key-values are sent without being parsed. A request is proposed with the
-/// bytes that the client sent, so every member decodes the same request. There are two exceptions:
-/// [LeaseGrants] sets the TTL of a grant, and [AuthCommands] replaces a password with its hash.
+/// Invariants: stored key-values are copied into responses without being parsed. A request is
+/// proposed with exactly the bytes that the client sent, so every member decodes the same request.
+/// Only two kinds of request are changed first: [LeaseGrants] sets the TTL of a lease grant, and
+/// [AuthCommands] replaces a password with its hash.
 @NullMarked
 package dev.etcdj.core.statemachine.wire;
 
