@@ -37,8 +37,8 @@ var Faults = []Fault{
 		Check:       history.Linearizable,
 		Trigger:     "partition",
 		file:        "core/src/main/java/dev/etcdj/core/consensus/read/LinearizableReads.java",
-		original:    "if (isOnlyVoter()) {",
-		replacement: "if (isOnlyVoter() || (raft.view().leader() == 0 && appliedTerm.getAsLong() != 0)) {",
+		original:    "if (isSingleMemberLeader()) {",
+		replacement: "if (isSingleMemberLeader() || (raft.view().leader() == 0 && appliedTerm.getAsLong() != 0)) {",
 	},
 	{
 		Name:        "commit-without-quorum",

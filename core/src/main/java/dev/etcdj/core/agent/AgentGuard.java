@@ -5,7 +5,7 @@ import org.jspecify.annotations.Nullable;
 
 /// Asserts that an agent's state is used only by the thread that is currently running the agent.
 /// Comparing with one fixed thread would not work, because other threads may also run the agent
-/// inline, one at a time. See [AgentRunner#invoke].
+/// inline, one at a time. See [AgentRunner#runInlineOrWake].
 public final class AgentGuard {
   private final String violationMessage;
 

@@ -6,7 +6,7 @@ import java.util.function.Consumer;
 
 /// Runs one [Agent] on a dedicated platform thread, which sleeps while the agent has no work.
 /// [#wake] makes a system call only if that thread is asleep. While that thread is asleep, another
-/// thread may run the agent inline, with [#invoke].
+/// thread may run the agent inline, with [#runInlineOrWake].
 ///
 /// Invariant: at most one thread runs the agent at a time, and that thread sees all writes of the
 /// threads that ran the agent before.
@@ -85,7 +85,7 @@ public final class AgentRunner implements AutoCloseable {
   /// and wakes the agent's own thread only if work remains. For a small amount of work, this saves
   /// two context switches. If the agent is already running or woken, acts like [#wake]. Any thread
   /// except the agent's own may call this method.
-  public void invoke() {
+  public void runInlineOrWake() {
     if (!state.compareAndSet(PARKED, INLINE)) {
       wake();
       return;

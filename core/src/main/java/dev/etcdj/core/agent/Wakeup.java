@@ -22,7 +22,7 @@ public final class Wakeup implements Runnable {
 
   /// Forwards all later wake-ups, and all requests to run the agent inline, to `runner`.
   public void connect(AgentRunner runner) {
-    connect(runner::wake, runner::invoke);
+    connect(runner::wake, runner::runInlineOrWake);
   }
 
   /// Makes every wake-up call `driver`. A request to run the agent inline also just calls `driver`,
@@ -31,7 +31,7 @@ public final class Wakeup implements Runnable {
     connect(driver, driver);
   }
 
-  /// Makes [#run] call `onWake`, and [#invoke] call `onInline`.
+  /// Makes [#run] call `onWake`, and [#runInlineOrWake] call `onInline`.
   public void connect(Runnable onWake, Runnable onInline) {
     wakeAction = onWake;
     inlineAction = onInline;
@@ -44,7 +44,7 @@ public final class Wakeup implements Runnable {
 
   /// Runs the agent inline on the current thread if the agent's own thread is asleep, and otherwise
   /// wakes the agent. Use this method only for work that is known to be short.
-  public void invoke() {
+  public void runInlineOrWake() {
     deliver(inlineAction);
   }
 

@@ -172,7 +172,7 @@ public final class CoreNode implements AutoCloseable {
             config.timing().heartbeatNanos(),
             config.timing().electionTicks()),
         wakeups.raft(),
-        wakeups.raft()::invoke,
+        wakeups.raft()::runInlineOrWake,
         new RaftLoop.Capacity(limits.queues().raft(), limits.queues().proposalBytes()));
   }
 

@@ -26,7 +26,7 @@ record StoreCheckpointer(
     long startNanos = nanoClock.getAsLong();
     return applyLoop
         .get()
-        .atBoundary(
+        .runBetweenEntries(
             point ->
                 new Checkpoint(
                     point.index(),

@@ -150,7 +150,7 @@ public final class UnaryLifecycle<Q extends MessageLite> extends CallLifecycle<U
   /// apply loop calls this if the entry was applied. If the proposal failed, the thread that
   /// detected the failure calls this.
   @Override
-  public void done(ApplyResult result) {
+  public void onProposalResult(ApplyResult result) {
     record.resultReceived(result);
     loop().execute(() -> onResult(result));
   }

@@ -72,7 +72,7 @@ class AgentRunnerTest {
                         for (int i = 0; i < 5_000; i++) {
                           adder.queue.add(1);
                           if (random.nextBoolean()) {
-                            runner.invoke();
+                            runner.runInlineOrWake();
                           } else {
                             runner.wake();
                           }
@@ -126,7 +126,7 @@ class AgentRunnerTest {
       runner.start();
       for (int i = 0; i < 100; i++) {
         left.incrementAndGet();
-        runner.invoke();
+        runner.runInlineOrWake();
         assertTrue(done.tryAcquire(30, TimeUnit.SECONDS));
         assertEquals("slow", worked[0].getName());
       }
@@ -144,7 +144,7 @@ class AgentRunnerTest {
       Thread invoker = Thread.currentThread();
       do {
         adder.queue.add(1);
-        runner.invoke();
+        runner.runInlineOrWake();
         assertTrue(adder.taken.tryAcquire(10, TimeUnit.SECONDS));
       } while (adder.last != invoker);
     }
@@ -181,7 +181,7 @@ class AgentRunnerTest {
       self.set(runner);
       runner.start();
       while (!invoked[0]) {
-        runner.invoke();
+        runner.runInlineOrWake();
         Thread.onSpinWait();
       }
       assertTrue(seen.await(10, TimeUnit.SECONDS), "the wake-up was lost");
@@ -218,7 +218,7 @@ class AgentRunnerTest {
       self.set(runner);
       runner.start();
       while (turns.isEmpty()) {
-        runner.invoke();
+        runner.runInlineOrWake();
         Thread.onSpinWait();
       }
     }
@@ -252,7 +252,7 @@ class AgentRunnerTest {
     try (AgentRunner runner = new AgentRunner(agent, failure::set)) {
       runner.start();
       assertTrue(ready.await(10, TimeUnit.SECONDS));
-      runner.invoke();
+      runner.runInlineOrWake();
       while (failure.get() == null) {
         Thread.onSpinWait();
       }
@@ -273,7 +273,7 @@ class AgentRunnerTest {
         Thread.yield();
       }
       adder.queue.add(1);
-      wakeup.invoke();
+      wakeup.runInlineOrWake();
       assertTrue(adder.taken.tryAcquire(10, TimeUnit.SECONDS));
       assertEquals("adder", adder.last.getName());
     } finally {

@@ -138,7 +138,7 @@ public final class SwapCheck {
     } else if (index.fits(report.heapBytes())) {
       add(
           index.fitsWithHeadroom(report.heapBytes()) ? Severity.NOTE : Severity.WARN,
-          index.describe(IndexMemory.shareBytes(report.heapBytes())));
+          index.describe(IndexMemory.keyIndexLimitBytes(report.heapBytes())));
     }
     if (report.inUse()) {
       add(Severity.NOTE, "etcd is running on this directory; stop it before you start etcd-j");

@@ -74,7 +74,7 @@ record MemberBackupSource(ServerConfig config, Host host, ClaimFiles files, Inst
   public Taken snapshot() throws IOException {
     CompletableFuture<Taken> taken =
         host.applyLoop()
-            .atBoundary(
+            .runBetweenEntries(
                 _ -> {
                   long revision = revision();
                   long nowMillis = wallClock.millis();

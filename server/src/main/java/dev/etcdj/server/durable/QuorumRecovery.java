@@ -210,7 +210,7 @@ public final class QuorumRecovery {
       ConfState members = ClusterMembership.confState(membership.members());
       var _ = executor.finishConfChange(members, entry.index(), entry.term());
     } else if (entry.data().isEmpty()) {
-      executor.moveIndex(entry.index(), entry.term());
+      executor.advanceConsistentIndex(entry.index(), entry.term());
     } else {
       byte[] data = entry.data().unsafeArray();
       try {

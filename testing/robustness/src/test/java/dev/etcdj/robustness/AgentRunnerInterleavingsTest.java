@@ -56,7 +56,7 @@ class AgentRunnerInterleavingsTest {
 
   @Test
   void twoInvokers() {
-    Lincheck.runConcurrentTest(INTERLEAVINGS, () -> race(AgentRunner::invoke));
+    Lincheck.runConcurrentTest(INTERLEAVINGS, () -> race(AgentRunner::runInlineOrWake));
   }
 
   private static void race(Consumer<AgentRunner> signal) {
@@ -72,7 +72,7 @@ class AgentRunnerInterleavingsTest {
       runner.start();
       other.start();
       counter.offered.incrementAndGet();
-      runner.invoke();
+      runner.runInlineOrWake();
       other.join();
       counter.done.await();
     } catch (InterruptedException e) {

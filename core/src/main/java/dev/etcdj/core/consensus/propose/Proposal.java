@@ -67,7 +67,7 @@ public final class Proposal implements LocalProposals.PendingProposal, ProposalL
 
   void refuse(EtcdException cause) {
     if (waiters.remove(this)) {
-      callback.done(new ApplyResult.Refused(cause));
+      callback.onProposalResult(new ApplyResult.Refused(cause));
     }
   }
 
@@ -137,6 +137,6 @@ public final class Proposal implements LocalProposals.PendingProposal, ProposalL
 
   @Override
   public void done(ApplyResult result) {
-    callback.done(result);
+    callback.onProposalResult(result);
   }
 }

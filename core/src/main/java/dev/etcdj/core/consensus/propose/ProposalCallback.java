@@ -8,5 +8,5 @@ public interface ProposalCallback {
   /// Receives the result of the proposal, at most once. If the entry was applied, this method
   /// normally runs on the apply loop. If the proposal failed, it runs on the thread that detected
   /// the failure. It must be fast and must not block.
-  void done(ApplyResult result);
+  void onProposalResult(ApplyResult result);
 }

@@ -179,7 +179,7 @@ public final class Proposer {
   }
 
   private Proposal refused(Proposal proposal, EtcdException cause, ProposalCallback callback) {
-    callback.done(new ApplyResult.Refused(cause));
+    callback.onProposalResult(new ApplyResult.Refused(cause));
     return proposal;
   }
 

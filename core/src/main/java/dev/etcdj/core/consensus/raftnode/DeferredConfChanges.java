@@ -24,7 +24,7 @@ final class DeferredConfChanges {
   static final int MAX_DEFERRED = 64;
 
   private final RawNode node;
-  private final Queue<Input.FromClient> deferred = new ArrayDeque<>();
+  private final Queue<Input.Proposed> deferred = new ArrayDeque<>();
 
   DeferredConfChanges(RawNode node) {
     this.node = node;
@@ -35,7 +35,7 @@ final class DeferredConfChanges {
   /// deferred.
   ///
   /// @return false if the caller should propose `input` immediately
-  boolean deferOrDrop(Input.FromClient input) {
+  boolean deferOrDrop(Input.Proposed input) {
     if (!mustDefer(input)) {
       return false;
     }
@@ -47,7 +47,7 @@ final class DeferredConfChanges {
     return true;
   }
 
-  private boolean mustDefer(Input.FromClient input) {
+  private boolean mustDefer(Input.Proposed input) {
     return switch (input) {
       case Input.Proposal _ -> false;
       case Input.ConfProposal _ -> !node.takesConfChange();
@@ -73,7 +73,7 @@ final class DeferredConfChanges {
   /// Removes and returns the oldest deferred change if Raft can accept it now, and otherwise
   /// returns null. If the log has an uncommitted membership change, all deferred changes are
   /// dropped, because they were not checked against that change.
-  Input.@Nullable FromClient poll() {
+  Input.@Nullable Proposed poll() {
     while (!deferred.isEmpty() && node.hasUncommittedConfChange()) {
       deferred.remove().listener().dropped();
     }

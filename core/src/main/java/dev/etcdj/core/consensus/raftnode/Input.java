@@ -11,17 +11,17 @@ import java.util.concurrent.CompletableFuture;
 sealed interface Input {
   /// A proposal that this member has made or that a peer has forwarded. It waits in the
   /// [ProposalQueue] until Raft can accept it, for example until a leader is known (RAFT-142).
-  sealed interface FromClient extends Input {
+  sealed interface Proposed extends Input {
     ProposalListener listener();
   }
 
-  record Proposal(Bytes data, ProposalListener listener) implements FromClient {}
+  record Proposal(Bytes data, ProposalListener listener) implements Proposed {}
 
-  record ConfProposal(ConfChange change, ProposalListener listener) implements FromClient {}
+  record ConfProposal(ConfChange change, ProposalListener listener) implements Proposed {}
 
   /// A proposal that another member has forwarded and that Raft cannot accept yet, for example
   /// because a leader transfer is in progress.
-  record Forwarded(Message.Propose message) implements FromClient {
+  record Forwarded(Message.Propose message) implements Proposed {
     @Override
     public ProposalListener listener() {
       return () -> {};

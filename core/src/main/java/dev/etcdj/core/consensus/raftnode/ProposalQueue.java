@@ -13,7 +13,7 @@ final class ProposalQueue {
   /// proposals.
   private static final int MAX_UNCOUNTED_BYTES = 4 << 10;
 
-  private final Queue<Input.FromClient> queue;
+  private final Queue<Input.Proposed> queue;
 
   /// The total size of this member's own queued proposals. They are counted separately, so that a
   /// flood of forwarded proposals cannot use up their size limit. They rarely reach the limit,
@@ -39,7 +39,7 @@ final class ProposalQueue {
   }
 
   /// Queues `input`. Returns false, and does not queue it, if the queue is full.
-  boolean offer(Input.FromClient input) {
+  boolean offer(Input.Proposed input) {
     long weight = weightOf(input);
     if (weight > 0 && !counterOf(input).tryAcquire(weight)) {
       return false;
@@ -51,8 +51,8 @@ final class ProposalQueue {
     return accepted;
   }
 
-  Input.@Nullable FromClient poll() {
-    Input.FromClient input = queue.poll();
+  Input.@Nullable Proposed poll() {
+    Input.Proposed input = queue.poll();
     long weight = input == null ? 0 : weightOf(input);
     if (input != null && weight > 0) {
       counterOf(input).release(weight);
@@ -60,13 +60,13 @@ final class ProposalQueue {
     return input;
   }
 
-  private ByteCount counterOf(Input.FromClient input) {
+  private ByteCount counterOf(Input.Proposed input) {
     return input instanceof Input.Forwarded ? forwardedBytes : localBytes;
   }
 
   /// Returns the number of bytes that `input` counts against the size limit. It is 0 for a small
   /// proposal and for this member's own configuration changes.
-  private long weightOf(Input.FromClient input) {
+  private long weightOf(Input.Proposed input) {
     long bytes = 0;
     if (input instanceof Input.Proposal local) {
       bytes = local.data().length();

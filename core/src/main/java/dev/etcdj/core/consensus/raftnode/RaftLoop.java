@@ -63,7 +63,7 @@ public final class RaftLoop implements Agent, RaftHandle {
   private final List<Bytes> batch = new ArrayList<>();
 
   @OwnedBy("raft-loop")
-  private final List<Input.FromClient> batchInputs = new ArrayList<>();
+  private final List<Input.Proposed> batchInputs = new ArrayList<>();
 
   @OwnedBy("raft-loop")
   private long lastKnownLeader;
@@ -266,8 +266,8 @@ public final class RaftLoop implements Agent, RaftHandle {
   private boolean takeProposals() {
     int taken = 0;
     while (taken < MAX_INPUTS_PER_ITERATION) {
-      Input.FromClient released = deferredChanges.poll();
-      Input.FromClient input = released != null ? released : proposals.poll();
+      Input.Proposed released = deferredChanges.poll();
+      Input.Proposed input = released != null ? released : proposals.poll();
       if (input == null) {
         break;
       }
@@ -306,7 +306,7 @@ public final class RaftLoop implements Agent, RaftHandle {
     batchInputs.clear();
   }
 
-  private static void dropIfRefused(RawNode.Outcome outcome, List<Input.FromClient> inputs) {
+  private static void dropIfRefused(RawNode.Outcome outcome, List<Input.Proposed> inputs) {
     switch (outcome) {
       case RawNode.Accepted() -> {}
       case RawNode.Dropped(String _) -> inputs.forEach(input -> input.listener().dropped());
@@ -315,7 +315,7 @@ public final class RaftLoop implements Agent, RaftHandle {
 
   private void take(Input input) {
     switch (input) {
-      case Input.FromClient _ ->
+      case Input.Proposed _ ->
           throw new IllegalStateException("client proposals have a queue of their own");
       case Input.ReadIndexRequest(Bytes context) -> node.readIndex(context);
       case Input.Received(Message message) -> received(message);
@@ -398,7 +398,7 @@ public final class RaftLoop implements Agent, RaftHandle {
     }
     if (message instanceof Message.Propose proposal
         && (node.isTransferringLeadership()
-            || pump.isLogBehind()
+            || pump.isWalBehind()
             || isFull()
             || deferredChanges.mustDefer(proposal))) {
       var _ = proposals.offer(new Input.Forwarded(proposal));
@@ -419,7 +419,7 @@ public final class RaftLoop implements Agent, RaftHandle {
     if (!(message instanceof Message.Append append)) {
       return false;
     }
-    if (pump.isLogBehind()) {
+    if (pump.isWalBehind()) {
       return true;
     }
     return !append.entries().isEmpty()
@@ -503,7 +503,7 @@ public final class RaftLoop implements Agent, RaftHandle {
           case Input.Applied _ -> awaitsApply;
           case Input.Written(Message.StorageAppend work, boolean durable) ->
               durable || !work.responses().isEmpty();
-          case Input.FromClient _,
+          case Input.Proposed _,
               Input.ReadIndexRequest _,
               Input.Received _,
               Input.Unreachable _,
@@ -540,7 +540,7 @@ public final class RaftLoop implements Agent, RaftHandle {
   /// Queues a proposal, and returns false if the queue is full. If no other write is in flight, the
   /// calling thread tries to run the Raft loop itself, which saves context switches. Otherwise the
   /// calling thread only wakes the loop, so that concurrent proposals are batched.
-  private boolean offerProposal(Input.FromClient input) {
+  private boolean offerProposal(Input.Proposed input) {
     boolean taken = proposals.offer(input);
     (idle ? invoke : wake).run();
     return taken;

@@ -138,11 +138,11 @@ public final class ReadyPump {
   /// Returns whether the Raft loop may pass more proposals to Raft. It may not while the queue of
   /// the WAL writer or of the apply loop is full, or while [#handleAfterSync] holds messages back.
   boolean acceptsProposals() {
-    return !isLogBehind() && waitingForApply.isEmpty() && waitingForSync == null;
+    return !isWalBehind() && waitingForApply.isEmpty() && waitingForSync == null;
   }
 
   /// Returns whether the WAL writer's queue is full.
-  boolean isLogBehind() {
+  boolean isWalBehind() {
     return !waitingForWal.isEmpty();
   }
 

@@ -162,7 +162,7 @@ public final class Applier {
 
   /// Returns whether `entry` is cheap enough to be applied inline on the `wal-sync` thread: it
   /// touches only a few keys, and applying it does not wait for a backend commit.
-  boolean isQuick(Entry entry) {
+  boolean canApplyInline(Entry entry) {
     return SmallEntries.isSmall(entry) && state.backend().hasRoom();
   }
 
@@ -175,7 +175,7 @@ public final class Applier {
   }
 
   private void applyEmpty(Entry entry) {
-    executor.moveIndex(entry.index(), entry.term());
+    executor.advanceConsistentIndex(entry.index(), entry.term());
     publishApplied(entry.index(), entry.term());
     termBegan.accept(entry.term());
   }

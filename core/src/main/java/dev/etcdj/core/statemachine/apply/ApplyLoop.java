@@ -112,7 +112,7 @@ public final class ApplyLoop implements Agent {
 
   /// Runs `task` on the apply loop between two entries. The task receives the index and term of the
   /// last applied entry, and sees the state exactly as that entry left it. Thread-safe.
-  public <T> CompletableFuture<T> atBoundary(Function<AppliedPoint, T> task) {
+  public <T> CompletableFuture<T> runBetweenEntries(Function<AppliedPoint, T> task) {
     CompletableFuture<T> result = new CompletableFuture<>();
     betweenEntryTasks.add(
         () -> {
@@ -219,7 +219,7 @@ public final class ApplyLoop implements Agent {
     int end = Math.min(entries.size(), next + ENTRIES_PER_ITERATION);
     while (next < end && mayApply.getAsBoolean()) {
       if (runsInline
-          && (entries.size() > MAX_INLINE_ENTRIES || !applier.isQuick(entries.get(next)))) {
+          && (entries.size() > MAX_INLINE_ENTRIES || !applier.canApplyInline(entries.get(next)))) {
         needsOwnThread = true;
         break;
       }

@@ -67,7 +67,7 @@ public record IndexMemory(long bytes) {
   }
 
   /// Returns how many bytes the key index and the leases may use in a heap of `heapBytes`.
-  public static long shareBytes(long heapBytes) {
+  public static long keyIndexLimitBytes(long heapBytes) {
     return heapBytes / 100 * HEAP_PERCENT;
   }
 
@@ -80,17 +80,17 @@ public record IndexMemory(long bytes) {
   /// Whether the key index and the leases need less than they may use in a heap of `heapBytes`. A
   /// member accepts new data only while this is true.
   public boolean fits(long heapBytes) {
-    return bytes < shareBytes(heapBytes);
+    return bytes < keyIndexLimitBytes(heapBytes);
   }
 
   /// Like [#fits], but assumes that the key index and the leases grow by 25%.
   public boolean fitsWithHeadroom(long heapBytes) {
-    return bytes + bytes / 4 < shareBytes(heapBytes);
+    return bytes + bytes / 4 < keyIndexLimitBytes(heapBytes);
   }
 
   /// Returns the lowest `--memory-limit`, in steps of 32 MiB, whose heap is large enough for the
   /// key index and the leases to grow by 25%.
-  public long limitBytes() {
+  public long requiredMemoryLimitBytes() {
     long limit = MIN_LIMIT_BYTES;
     while (!fitsWithHeadroom(heapBytes(limit))) {
       limit += LIMIT_STEP_BYTES;
@@ -106,7 +106,7 @@ public record IndexMemory(long bytes) {
         .formatted(
             Math.ceilDiv(bytes, MEBIBYTE),
             Math.round((double) shareBytes / MEBIBYTE),
-            limitBytes() / MEBIBYTE,
-            heapBytes(limitBytes()) / MEBIBYTE);
+            requiredMemoryLimitBytes() / MEBIBYTE,
+            heapBytes(requiredMemoryLimitBytes()) / MEBIBYTE);
   }
 }

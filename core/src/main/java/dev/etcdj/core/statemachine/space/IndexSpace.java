@@ -58,7 +58,7 @@ public final class IndexSpace {
     UNDECIDED,
     /// This member's key index has reached its memory limit, and the voters with enough memory do
     /// not form a quorum. This member raises NOSPACE.
-    SHARED
+    CLUSTER_WIDE
   }
 
   private record Voter(long limitBytes, int misses) {
@@ -79,20 +79,20 @@ public final class IndexSpace {
     return usedBytes.getAsLong();
   }
 
-  public long shareBytes() {
+  public long limitBytes() {
     return limitBytes;
   }
 
   /// Whether this member should ask the other voters for their memory limits for the key index.
   /// True once this member has used half of its own limit, so that the other limits are known
   /// before this member reaches its own.
-  public boolean needsShares() {
+  public boolean needsVoterLimits() {
     return usedBytes() >= limitBytes / 2;
   }
 
   /// Records a voter's memory limit for the key index. The value is [Long#MAX_VALUE] for an etcd
   /// member, because etcd does not limit its key index.
-  public void recordShare(long member, long voterLimitBytes) {
+  public void recordVoterLimit(long member, long voterLimitBytes) {
     voters.put(member, new Voter(voterLimitBytes, 0));
   }
 
@@ -133,7 +133,7 @@ public final class IndexSpace {
     if (withCapacity > voterCount / 2) {
       return Shortage.LOCAL;
     }
-    return withCapacity + unknown > voterCount / 2 ? Shortage.UNDECIDED : Shortage.SHARED;
+    return withCapacity + unknown > voterCount / 2 ? Shortage.UNDECIDED : Shortage.CLUSTER_WIDE;
   }
 
   /// Whether this member must exit because its key index is far above the memory limit. A quorum of
@@ -147,7 +147,7 @@ public final class IndexSpace {
   /// this member does not yet know whether a quorum has more memory. The pause ends when enough
   /// voters have reported their limits or count as absent. Without the pause, a member that
   /// restarts far behind the leader would run out of memory before the voters respond.
-  boolean awaitsShares() {
+  boolean awaitsVoterLimits() {
     return usedBytes() > exitBytes && shortage() == Shortage.UNDECIDED;
   }
 

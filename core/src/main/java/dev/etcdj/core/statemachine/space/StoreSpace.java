@@ -106,7 +106,7 @@ public final class StoreSpace {
       return true;
     }
     boolean fits = quotaBytes < 0 || state.backend().sizeInUseBytes() + cost < quotaBytes;
-    return cost == 0 || (fits && index.shortage() != Shortage.SHARED);
+    return cost == 0 || (fits && index.shortage() != Shortage.CLUSTER_WIDE);
   }
 
   /// Returns the estimator of the quota that an etcd member would need to store this member's data.
@@ -157,7 +157,7 @@ public final class StoreSpace {
   /// When the backend's memory for write batches is full, this method returns false. The apply loop
   /// then pauses instead of blocking inside the backend, so that the loop can still be stopped and
   /// its thread can still do Raft's work. This method also returns false while
-  /// [IndexSpace#awaitsShares] is true.
+  /// [IndexSpace#awaitsVoterLimits] is true.
   public boolean mayApply() {
     boolean allowed = hasApplyCapacity();
     if (!allowed) {
@@ -169,7 +169,7 @@ public final class StoreSpace {
   /// Whether the apply loop could apply another entry. Unlike [#mayApply], this method does not
   /// record that the loop has paused, so other threads may call it.
   public boolean hasApplyCapacity() {
-    return (!isStoreStuck() || state.backend().hasRoom()) && !index.awaitsShares();
+    return (!isStoreStuck() || state.backend().hasRoom()) && !index.awaitsVoterLimits();
   }
 
   /// Whether the store's file, the store's disk or the WAL's disk is full.

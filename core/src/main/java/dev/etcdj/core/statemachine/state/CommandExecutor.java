@@ -181,7 +181,7 @@ public final class CommandExecutor {
   }
 
   private ApplyResult read(Command.Range range, long index, long term) {
-    moveIndex(index, term);
+    advanceConsistentIndex(index, term);
     try {
       return new ApplyResult.Executed(new OpResult.Range(state.kv().range(range.query())));
     } catch (EtcdException e) {
@@ -316,7 +316,7 @@ public final class CommandExecutor {
   // ---- the consistent index ---------------------------------------------------------------------
 
   private ApplyResult refused(EtcdException cause, long index, long term) {
-    moveIndex(index, term);
+    advanceConsistentIndex(index, term);
     return new ApplyResult.Refused(cause);
   }
 
@@ -349,7 +349,7 @@ public final class CommandExecutor {
   }
 
   /// Advances the consistent index for an entry that writes nothing else.
-  public void moveIndex(long index, long term) {
+  public void advanceConsistentIndex(long index, long term) {
     WriteBatch batch = state.backend().begin();
     writeConsistentIndex(batch, index, term);
     batch.publish();

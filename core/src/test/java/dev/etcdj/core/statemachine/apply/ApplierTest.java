@@ -131,7 +131,8 @@ class ApplierTest {
   @Test
   void boundaryTasksSeeExactlyOnePoint() {
     var _ = machine.raft.commitEmpty();
-    var point = machine.loop.atBoundary(at -> at.index() + " " + machine.applier.appliedIndex());
+    var point =
+        machine.loop.runBetweenEntries(at -> at.index() + " " + machine.applier.appliedIndex());
     machine.run();
     assertEquals("2 2", point.join());
   }

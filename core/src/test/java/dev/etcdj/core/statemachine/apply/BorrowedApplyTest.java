@@ -79,7 +79,7 @@ class BorrowedApplyTest {
 
   @Test
   void aTaskBetweenEntriesIsLeftToTheApplyLoop() {
-    var task = machine.loop.atBoundary(point -> point);
+    var task = machine.loop.runBetweenEntries(point -> point);
     assertTrue(machine.loop.doShortWork());
     assertFalse(task.isDone());
     machine.loop.doWork();

@@ -156,7 +156,7 @@ final class StreamAdmission extends CallAdmission<StreamLifecycle<?>>
     return held;
   }
 
-  /// The stream ends as at a shutdown, after which clients resume on another member.
+  /// The stream ends with the error of a shutdown, after which clients resume on another member.
   @Override
   public void endIfMemberSheds() {
     if (control.shedding.refuses(call.operation())) {

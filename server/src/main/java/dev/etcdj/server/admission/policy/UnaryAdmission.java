@@ -75,7 +75,7 @@ final class UnaryAdmission<Q extends MessageLite> extends CallAdmission<UnaryLif
   }
 
   @Override
-  public boolean admitRequest(int bytes, boolean needsLog) {
+  public boolean admitRequest(int bytes, boolean dependsOnApply) {
     requestBytes = bytes;
     int ops = call.request() instanceof TxnRequest txn ? ops(txn) : 0;
     parsedBytes = ops <= FEW_OPS ? 0 : ops * HEAP_BYTES_PER_OP;
@@ -83,7 +83,7 @@ final class UnaryAdmission<Q extends MessageLite> extends CallAdmission<UnaryLif
     if (!account.tryAdd(Math.min(bytes, RequestBudget.WINDOW_BYTES) + parsedBytes)) {
       throw RefusalReason.REQUEST_MEMORY.exception();
     }
-    if (needsLog && refusesToWait()) {
+    if (dependsOnApply && refusesToWait()) {
       control.shedding.refuse(call);
       return false;
     }

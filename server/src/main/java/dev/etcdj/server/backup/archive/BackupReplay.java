@@ -78,7 +78,7 @@ public final class BackupReplay implements AutoCloseable {
               entry.index(),
               entry.term());
     } else {
-      executor.moveIndex(entry.index(), entry.term());
+      executor.advanceConsistentIndex(entry.index(), entry.term());
     }
     // One slice of a compaction for each entry keeps the store near the size that it had.
     var _ = state.kv().doWork();

@@ -17,13 +17,13 @@ public record IndexShares(IndexSpace index, Membership membership, PeerStates pe
   }
 
   private void tell() {
-    if (!index.needsShares()) {
+    if (!index.needsVoterLimits()) {
       return;
     }
     for (Member member : membership.members()) {
       MemberState state = peers.current(member.id());
       if (state != null) {
-        index.recordShare(member.id(), state.indexShareBytes());
+        index.recordVoterLimit(member.id(), state.indexShareBytes());
       } else if (member.id() != membership.self()) {
         index.recordMissedReport(member.id());
       }

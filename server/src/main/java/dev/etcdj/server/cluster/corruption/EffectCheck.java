@@ -120,7 +120,7 @@ public final class EffectCheck {
 
   private void onApplyLoop(Runnable task) {
     var _ =
-        applyLoop.atBoundary(
+        applyLoop.runBetweenEntries(
             _ -> {
               task.run();
               return true;

@@ -302,7 +302,7 @@ public final class MemberHealth implements Connections, ServingState {
         faults.appliedIndex.getAsLong(),
         canLead ? self.priority() : MemberState.CANNOT_LEAD,
         faults.disk(),
-        faults.space.index().shareBytes(),
+        faults.space.index().limitBytes(),
         self.acceptsCheckpoints(),
         ownKind());
   }

@@ -98,7 +98,7 @@ public final class MemberChanges {
           if (refusal == null) {
             var _ = propose(Kind.REMOVE_NODE, id, new byte[0], callback);
           } else {
-            callback.done(new ApplyResult.Refused(refusal.exception()));
+            callback.onProposalResult(new ApplyResult.Refused(refusal.exception()));
           }
         });
   }
@@ -126,7 +126,7 @@ public final class MemberChanges {
     ProposalCallback counted =
         result -> {
           promotions.accept(result);
-          callback.done(result);
+          callback.onProposalResult(result);
         };
     committed.await(
         () ->
@@ -139,7 +139,7 @@ public final class MemberChanges {
                         promote(id, matches, counted);
                       }
                     }),
-        late -> counted.done(new ApplyResult.Refused(late)));
+        late -> counted.onProposalResult(new ApplyResult.Refused(late)));
   }
 
   private void promote(long id, Map<Long, Long> matches, ProposalCallback callback) {
@@ -148,7 +148,7 @@ public final class MemberChanges {
       refusal = guard.refusalToPromote();
     }
     if (refusal != null) {
-      callback.done(new ApplyResult.Refused(refusal.exception()));
+      callback.onProposalResult(new ApplyResult.Refused(refusal.exception()));
       return;
     }
     Member named = new Member(id, "", List.of(), List.of(), false);
@@ -178,7 +178,7 @@ public final class MemberChanges {
           if (!(result instanceof ApplyResult.Refused)) {
             logApplied(kind, id);
           }
-          callback.done(result);
+          callback.onProposalResult(result);
         });
   }
 

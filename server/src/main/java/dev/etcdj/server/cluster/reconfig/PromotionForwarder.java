@@ -116,7 +116,7 @@ public final class PromotionForwarder {
     private void ask(List<String> urls) {
       long left = deadline - nanoClock.getAsLong();
       if (left <= 0) {
-        callback.done(new ApplyResult.Refused(RpcError.TIMEOUT.exception()));
+        callback.onProposalResult(new ApplyResult.Refused(RpcError.TIMEOUT.exception()));
       } else if (urls.isEmpty()) {
         var _ = timers.after(Math.min(left, PAUSE_NANOS), this::round);
       } else {
@@ -131,7 +131,7 @@ public final class PromotionForwarder {
                 mayHavePromoted = true;
                 ask(List.of());
               } else {
-                callback.done(result);
+                callback.onProposalResult(result);
               }
             });
       }

@@ -137,7 +137,7 @@ public final class DirectoryImport {
   /// A member whose index is full from the start could take no write, and etcd could.
   static void requireMemory(IndexMemory index, long heapBytes) throws StartException {
     if (!index.fits(heapBytes)) {
-      throw new StartException(index.describe(IndexMemory.shareBytes(heapBytes)));
+      throw new StartException(index.describe(IndexMemory.keyIndexLimitBytes(heapBytes)));
     }
   }
 

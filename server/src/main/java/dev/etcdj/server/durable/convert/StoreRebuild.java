@@ -158,7 +158,7 @@ record StoreRebuild(DataDir dir, long index, StorageVersion version, boolean dam
           executor.finishConfChange(
               ClusterMembership.confState(membership.members()), entry.index(), entry.term());
     } else if (entry.data().isEmpty()) {
-      executor.moveIndex(entry.index(), entry.term());
+      executor.advanceConsistentIndex(entry.index(), entry.term());
     } else {
       var _ =
           executor.execute(

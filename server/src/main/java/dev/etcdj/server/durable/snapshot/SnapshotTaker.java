@@ -25,7 +25,7 @@ public final class SnapshotTaker {
   /// Takes the state between two entries. Costs next to nothing; whoever gets it closes its view,
   /// because later compactions wait for that.
   public CompletableFuture<AppliedSnapshot> take() {
-    return applyLoop.atBoundary(
+    return applyLoop.runBetweenEntries(
         point ->
             new AppliedSnapshot(
                 new Snapshot(

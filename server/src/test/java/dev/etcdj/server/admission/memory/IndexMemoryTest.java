@@ -24,7 +24,8 @@ class IndexMemoryTest {
     long heap = IndexMemory.heapBytes(limitMebibytes << 20);
     assertTrue(options.contains("-Xmx" + (heap >> 20) + "m"), options);
     assertEquals(
-        new MemoryBudget(new ProcessMemory(heap, heap)).indexBytes(), IndexMemory.shareBytes(heap));
+        new MemoryBudget(new ProcessMemory(heap, heap)).indexBytes(),
+        IndexMemory.keyIndexLimitBytes(heap));
   }
 
   @Test
@@ -33,7 +34,7 @@ class IndexMemoryTest {
     assertFalse(index.fits(IndexMemory.heapBytes(256 << 20)));
     assertTrue(index.fits(IndexMemory.heapBytes(288 << 20)));
     assertFalse(index.fitsWithHeadroom(IndexMemory.heapBytes(288 << 20)));
-    assertEquals(320 << 20, index.limitBytes());
-    assertEquals(192 << 20, new IndexMemory(0).limitBytes());
+    assertEquals(320 << 20, index.requiredMemoryLimitBytes());
+    assertEquals(192 << 20, new IndexMemory(0).requiredMemoryLimitBytes());
   }
 }

@@ -247,7 +247,7 @@ class ClientSheddingTest {
     assertTrue(member.health.reason().contains("--memory-limit"), member.health.reason());
 
     for (Member voter : member.machine.membership.members()) {
-      member.machine.space.index().recordShare(voter.id(), Long.MAX_VALUE);
+      member.machine.space.index().recordVoterLimit(voter.id(), Long.MAX_VALUE);
     }
     member.machine.advance(2 * Machine.SECOND);
     assertNotNull(call("KV/Put", PUT).response);

@@ -28,7 +28,7 @@ class AutoCompactorTest {
           () -> leads,
           (revision, callback) -> {
             compactions.add(minutes + ": " + revision);
-            callback.done(result);
+            callback.onProposalResult(result);
           });
 
   private void pass(long howMany) {

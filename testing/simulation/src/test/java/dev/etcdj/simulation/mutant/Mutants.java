@@ -20,7 +20,7 @@ final class Mutants {
           Mutant.of(
               "answer before an earlier fsync",
               CORE + "consensus/raftnode/ReadyPump.java",
-              "if (!mustSync && undurable == 0) {",
+              "if (!mustSync && appendsAwaitingFsync == 0) {",
               "if (!mustSync) {"),
           Mutant.of(
               "vote before fsync",
@@ -52,8 +52,10 @@ final class Mutants {
           Mutant.of(
               "consistent_index in another transaction than its data",
               CORE + "statemachine/state/CommandExecutor.java",
-              "    stamp(txn.batch(), index, term);\n    txn.commit();\n" + "    return outcome;",
-              "    txn.commit();\n    moveIndex(index, term);\n" + "    return outcome;"),
+              "    writeConsistentIndex(txn.batch(), index, term);\n    txn.commit();\n"
+                  + "    return outcome;",
+              "    txn.commit();\n    advanceConsistentIndex(index, term);\n"
+                  + "    return outcome;"),
           Mutant.of(
               "commit an entry of an earlier term by counting",
               RAFT + "Leadership.java",
@@ -109,10 +111,10 @@ final class Mutants {
           Mutant.of(
               "propose again what an earlier leader decided",
               CORE + "consensus/propose/Proposal.java",
-              "return term != 0 && term < begun;",
+              "return term != 0 && term < appliedTerm;",
               "return term != 0;",
               CORE + "consensus/propose/Proposal.java",
-              "onlyInTerm != 0 && present != onlyInTerm",
+              "onlyInTerm != 0 && currentTerm != onlyInTerm",
               "onlyInTerm < 0"),
           Mutant.of(
               "keep leading with a store that stands still",

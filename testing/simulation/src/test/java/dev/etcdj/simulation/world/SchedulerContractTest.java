@@ -151,7 +151,7 @@ class SchedulerContractTest {
   @ParameterizedTest
   @MethodSource("schedulers")
   void aWakeUpOrInvocationDuringAnIdleTurnCausesAnotherTurn(Scheduled agent) {
-    agent.add(idle(agent.wakeup), idle(agent.wakeup::invoke), () -> true, () -> false);
+    agent.add(idle(agent.wakeup), idle(agent.wakeup::runInlineOrWake), () -> true, () -> false);
     agent.wakeup.run();
     agent.expect("own", "own", "own", "own");
   }
@@ -160,7 +160,7 @@ class SchedulerContractTest {
   @MethodSource("schedulers")
   void anInvokerDoesFourTurnsBeforeItReturns(Scheduled agent) {
     agent.add(() -> true, idle(agent.wakeup), () -> true, () -> true, () -> false);
-    agent.wakeup.invoke();
+    agent.wakeup.runInlineOrWake();
     assertTrue(agent.turns.size() >= 4);
     agent.expect("borrowed", "borrowed", "borrowed", "borrowed", "own");
   }
@@ -170,7 +170,7 @@ class SchedulerContractTest {
   void aLongTurnIsLeftToTheOwnThread(Scheduled agent) {
     agent.isLong = true;
     agent.add(() -> false);
-    agent.wakeup.invoke();
+    agent.wakeup.runInlineOrWake();
     agent.expect("own");
   }
 
@@ -178,7 +178,7 @@ class SchedulerContractTest {
   @MethodSource("schedulers")
   void aDeadlineNeedsNoWakeUp(Scheduled agent) {
     agent.add(idle(() -> agent.dueNanos = 1_000_000), () -> false, () -> false);
-    agent.wakeup.invoke();
+    agent.wakeup.runInlineOrWake();
     agent.expect("borrowed", "own", "own");
   }
 
@@ -191,7 +191,7 @@ class SchedulerContractTest {
   @ParameterizedTest
   @MethodSource("schedulers")
   void aFailureDoesNotReachTheInvoker(Scheduled agent) {
-    assertEndsAfterFailure(agent, agent.wakeup::invoke, "borrowed");
+    assertEndsAfterFailure(agent, agent.wakeup::runInlineOrWake, "borrowed");
   }
 
   private static void assertEndsAfterFailure(Scheduled agent, Runnable start, String thread) {
@@ -203,7 +203,7 @@ class SchedulerContractTest {
         () -> true);
     start.run();
     agent.settle(1);
-    agent.wakeup.invoke();
+    agent.wakeup.runInlineOrWake();
     agent.settle(1);
     agent.close();
     agent.expect(thread);
@@ -215,7 +215,7 @@ class SchedulerContractTest {
   void aClosedAgentGetsNoTurn(Scheduled agent) {
     agent.close();
     agent.add(() -> true);
-    agent.wakeup.invoke();
+    agent.wakeup.runInlineOrWake();
     agent.wakeup.run();
     agent.expect();
   }
@@ -236,7 +236,7 @@ class SchedulerContractTest {
               assertTrue(closer.isAlive(), "close has returned during a turn");
             }),
         () -> true);
-    agent.wakeup.invoke();
+    agent.wakeup.runInlineOrWake();
     closer.join();
     assertEquals(List.of(), agent.failures);
     agent.expect("borrowed");
