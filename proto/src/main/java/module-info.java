@@ -1,5 +1,8 @@
 /// The wire contract: generated messages and services of the public API, and of what members log
 /// and exchange.
+///
+/// `etcd.j.core` and `etcd.j.server` are automatic modules, which the compiler does not see here.
+@SuppressWarnings("module")
 module dev.etcdj.proto {
   requires transitive com.google.protobuf;
   requires transitive io.grpc;
@@ -25,7 +28,14 @@ module dev.etcdj.proto {
   exports dev.etcdj.proto.v3lockpb;
   exports dev.etcdj.proto.walpb;
   exports dev.etcdj.proto.host to
-      dev.etcdj.client;
+      dev.etcdj.client,
+      etcd.j.server;
   exports dev.etcdj.proto.x509 to
-      dev.etcdj.client;
+      dev.etcdj.client,
+      etcd.j.server;
+  exports dev.etcdj.proto.text to
+      etcd.j.server;
+  exports dev.etcdj.proto.wire to
+      etcd.j.core,
+      etcd.j.server;
 }
