@@ -354,7 +354,8 @@ public final class Lessor implements LeaseListener {
 
   // ---- checkpoints ------------------------------------------------------------------------------
 
-  /// Whether it may be time to write or to reset the checkpoint of any lease.
+  /// Whether any lease is due for a checkpoint or a checkpoint reset. Even then, [#takeCheckpoints]
+  /// may return nothing, because it skips unnecessary checkpoints.
   synchronized boolean hasCheckpointsDue() {
     return checkpoints.hasDue(nanoClock.getAsLong());
   }

@@ -51,7 +51,7 @@ public abstract class ProposedOperation<Q extends MessageLite, R extends ApplyRe
   }
 
   /// Proposes `body`. The call is the proposal's callback, so the result arrives in
-  /// [UnaryLifecycle#done]. Must be called on the call's event loop.
+  /// [UnaryLifecycle#onProposalResult]. Must be called on the call's event loop.
   protected final void propose(
       Proposer proposer, UnaryCall<Q> call, AuthInfo principal, byte[] body) {
     call.trackProposal(proposer.propose(command(call.request()), field, body, principal, call));

@@ -21,16 +21,16 @@ public interface WatchFlowControl {
   /// Called when the stream has something to send and the transport's send queue is full.
   default void onSendQueueFull() {}
 
-  /// Returns how many bytes the handler may send in one pass over the stream's pending messages,
+  /// Returns how many bytes the handler may send in one round of the stream's pending messages,
   /// even if the send queue becomes full. Sending past a full queue lets many messages go out in
   /// one flush. With 0, the handler stops as soon as the queue is full.
   default long maxBatchBytes() {
     return 0;
   }
 
-  /// Called after each pass in which the handler sends the stream's pending messages.
+  /// Called after each round in which the handler sends the stream's pending messages.
   ///
-  /// @param sentBytes the total size of the messages sent in the pass
+  /// @param sentBytes the total size of the messages sent in the round
   /// @param excessBytes the part of `sentBytes` that was added after the send queue was full
   default void onSent(long sentBytes, long excessBytes) {}
 

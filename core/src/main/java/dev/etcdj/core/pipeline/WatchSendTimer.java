@@ -1,7 +1,7 @@
 package dev.etcdj.core.pipeline;
 
 /// Measures how long a watch stream takes to send its pending messages, for the server's metrics.
-/// Each measurement covers one send pass, in which the handler sends messages until none are left
+/// Each measurement covers one round, in which the handler sends messages until none are left
 /// or a limit is reached. All event loops call the timer, so it must be thread-safe and cheap.
 public interface WatchSendTimer {
   /// A timer that measures nothing.

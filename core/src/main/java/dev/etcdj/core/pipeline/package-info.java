@@ -19,11 +19,11 @@
 /// 2. [ProposedOperation] passes the request to the `Proposer`, which queues it for the Raft loop.
 ///    If this member is a follower, Raft forwards the proposal to the leader.
 /// 3. The leader appends the entry to its log, writes it to its WAL and replicates it to the
-///    followers, which write it to their WALs.
+///    followers, which write it to their WALs. See `RaftLoop`, `ReadyPump` and `WalWriter`.
 /// 4. The entry is committed when a majority of the voters have synced it to disk.
-/// 5. Every member applies the committed entry on its apply loop. On the member that received the
-///    put, the apply loop then calls [UnaryLifecycle#done]. So a follower responds only after it
-///    has applied the entry itself.
+/// 5. Every member's `Applier` applies the committed entry. On the member that received the
+///    put, the apply loop then calls [UnaryLifecycle#onProposalResult]. So a follower responds
+///    only after it has applied the entry itself.
 /// 6. Back on the event loop, [ProposedOperation#respond] builds the response, and the
 ///    [UnaryTransport] sends it.
 ///

@@ -4,9 +4,9 @@
 /// (the apply loop), `wire` (the encoding of entries and responses), `auth` (permission checks),
 /// `space` (the storage quota, and checks of disk space and memory).
 ///
-/// Only the thread `apply-loop` changes the state; other threads only read. Every member must get
-/// the same result from an entry, so the code that executes an entry uses no clock, randomness or
-/// network.
+/// Only the apply loop changes the state, on one thread at a time; other threads only read. Every
+/// member must get the same result from an entry, so the code that executes an entry uses no clock,
+/// randomness or network.
 @NullMarked
 package dev.etcdj.core.statemachine;
 

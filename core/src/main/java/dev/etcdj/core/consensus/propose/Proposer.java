@@ -74,7 +74,7 @@ public final class Proposer {
   ///
   /// @param command the decoded form of `body`, or null to decode it when the entry is applied
   /// @param field the request's field number in `InternalRaftRequest`
-  /// @param principal the caller, whose permissions are checked again when the entry is applied
+  /// @param principal the caller, whose permissions are checked when the entry is applied
   public Proposal propose(
       @Nullable Command command,
       int field,

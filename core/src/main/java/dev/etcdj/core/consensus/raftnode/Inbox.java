@@ -18,7 +18,7 @@ final class Inbox {
   private final Queue<Input> queue;
 
   /// The total size of the queued append messages. Limiting their number is not enough, because an
-  /// etcd leader keeps up to 512 appends of any size in flight.
+  /// etcd leader keeps up to 512 appends in flight, each of about 1 MiB.
   private final ByteCount appendBytes;
 
   @OwnedBy("raft-loop")

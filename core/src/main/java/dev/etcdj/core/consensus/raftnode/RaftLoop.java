@@ -40,7 +40,7 @@ public final class RaftLoop implements Agent, RaftHandle {
   private final RaftEvents events;
   private final LongSupplier nanoClock;
   private final Runnable wake;
-  private final Runnable invoke;
+  private final Runnable runInlineOrWake;
   private final TickSchedule schedule;
   private final StaleLeaderDetector staleLeader;
   private final LongAdder lateHeartbeats = new LongAdder();
@@ -100,8 +100,8 @@ public final class RaftLoop implements Agent, RaftHandle {
   public record Capacity(int count, long proposalBytes) {}
 
   /// @param wake wakes the Raft loop's own thread
-  /// @param invoke runs the loop on the calling thread if the loop's own thread is asleep, and
-  ///     otherwise acts like `wake`
+  /// @param runInlineOrWake runs the loop on the calling thread if the loop's own thread is asleep,
+  ///     and otherwise acts like `wake`
   public RaftLoop(
       RawNode node,
       ReadyPump pump,
@@ -109,7 +109,7 @@ public final class RaftLoop implements Agent, RaftHandle {
       RaftEvents events,
       Ticks ticks,
       Runnable wake,
-      Runnable invoke,
+      Runnable runInlineOrWake,
       Capacity capacity) {
     this.node = node;
     this.pump = pump;
@@ -122,7 +122,7 @@ public final class RaftLoop implements Agent, RaftHandle {
     this.events = events;
     this.nanoClock = ticks.nanoClock();
     this.wake = wake;
-    this.invoke = invoke;
+    this.runInlineOrWake = runInlineOrWake;
     this.schedule = new TickSchedule(ticks);
     this.staleLeader = new StaleLeaderDetector(ticks);
     this.inbox = new Inbox(capacity.count(), capacity.proposalBytes());
@@ -369,8 +369,8 @@ public final class RaftLoop implements Agent, RaftHandle {
     if (failed) {
       logCompactor.snapshotFailed(to);
     } else if (node.status().softState().role() == Role.LEADER) {
-      // Raft drops this proposal only during a leader transfer or if the log is full. In both cases
-      // other entries follow, so the empty entry is not needed.
+      // Raft drops an empty proposal only during a leader transfer, or if this leader was removed
+      // from the cluster. A new leader then normally appends its own empty entry.
       var _ = node.propose(List.of(Bytes.EMPTY));
     }
   }
@@ -440,10 +440,10 @@ public final class RaftLoop implements Agent, RaftHandle {
     boolean worked = false;
     while (pump.acceptsReady() && node.hasReady()) {
       worked = true;
-      // A commit index normally needs no fsync. The exception is the commit of a membership change
-      // between two voters. The removed voter exits when it learns of the commit, so if the other
-      // voter lost the commit index in a crash, it would wait for that voter's vote forever. Ask
-      // before node.ready(), which resets the condition.
+      // A commit index normally needs no fsync, except for a membership change in a cluster of two
+      // voters. Suppose that B is removed and exits. If A crashes and loses the commit index, A
+      // still counts B as a voter and can never win an election. Call mustSyncCommit() before
+      // ready(), which resets it.
       boolean mustSyncCommit = node.mustSyncCommit();
       Ready ready = node.ready();
       if (node.isTransferringLeadership()) {
@@ -542,7 +542,7 @@ public final class RaftLoop implements Agent, RaftHandle {
   /// calling thread only wakes the loop, so that concurrent proposals are batched.
   private boolean offerProposal(Input.Proposed input) {
     boolean taken = proposals.offer(input);
-    (idle ? invoke : wake).run();
+    (idle ? runInlineOrWake : wake).run();
     return taken;
   }
 
@@ -569,7 +569,7 @@ public final class RaftLoop implements Agent, RaftHandle {
         taken++;
       }
     }
-    invoke.run();
+    runInlineOrWake.run();
     return taken;
   }
 

@@ -63,8 +63,8 @@ public final class ApplyLoop implements Agent {
   @OwnedBy("apply-loop")
   private boolean needsOwnThread;
 
-  /// Whether a snapshot is being installed. The apply loop writes the field, and the thread that
-  /// serves metrics reads it.
+  /// Whether a snapshot is being installed. The apply loop writes the field. Metrics and health
+  /// checks read it, and so do the event loops, which delay serializable reads meanwhile.
   private volatile boolean installing;
 
   /// @param mayApply returns whether the store can accept another entry's writes. While it returns
@@ -238,7 +238,7 @@ public final class ApplyLoop implements Agent {
     }
   }
 
-  /// Whether a snapshot from the leader is being installed. Used for metrics.
+  /// Whether a snapshot from the leader is being installed. Thread-safe.
   public boolean isInstalling() {
     return installing;
   }

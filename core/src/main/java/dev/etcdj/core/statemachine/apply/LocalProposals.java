@@ -28,8 +28,8 @@ public interface LocalProposals {
     /// The time at which the proposal was made, in nanoseconds of the member's monotonic clock.
     long proposedNanos();
 
-    /// The callback that receives the result. For a client's request, the callback is the object
-    /// that represents the call, so an [ApplyListener] can use it to find the call.
+    /// The callback that receives the result. For most client requests, the callback is the call
+    /// itself, so an [ApplyListener] can use it to find the call.
     Object callback();
 
     /// Completes the proposal with `result`.

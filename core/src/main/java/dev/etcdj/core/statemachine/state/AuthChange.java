@@ -294,8 +294,9 @@ final class AuthChange {
     return changed();
   }
 
-  /// Adds a permission to a role (AUTH-24..26). If the role's first permission with the same start
-  /// key also has the same range end, only the type (read or write) of that permission is replaced.
+  /// Adds a permission to a role (AUTH-24..26). If the role already has a permission for the same
+  /// key range, only its type is updated. As in etcd, only the first permission with that start key
+  /// is compared, so duplicates are possible.
   private ApplyResult grant(String name, @Nullable Permission permission) {
     if (permission == null) {
       throw RpcError.PERMISSION_NOT_GIVEN.exception();

@@ -4,9 +4,9 @@ import dev.etcdj.core.statemachine.auth.Permission;
 import dev.etcdj.core.statemachine.auth.Permissions;
 
 /// Computes the permission that the apply loop checks before it executes a command (KV-23,
-/// AUTH-44). The apply loop must check again, because users and roles may have changed since the
-/// command was proposed. The check must be exactly the same as in etcd. Otherwise etcd members and
-/// etcd-j members of one cluster would diverge.
+/// AUTH-44). It is checked there because users and roles may change after a command is proposed.
+/// For writes of keys, this is the only check. The check must be exactly the same as in etcd.
+/// Otherwise etcd members and etcd-j members of one cluster would diverge.
 final class CommandPermissions {
   private CommandPermissions() {}
 
