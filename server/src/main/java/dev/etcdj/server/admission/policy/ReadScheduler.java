@@ -2,7 +2,6 @@ package dev.etcdj.server.admission.policy;
 
 import dev.etcdj.core.pipeline.Call;
 import dev.etcdj.core.pipeline.StoreRead;
-import dev.etcdj.core.pipeline.StreamPermit;
 import dev.etcdj.core.pipeline.UnaryCall;
 import dev.etcdj.core.refusal.RefusalReason;
 import dev.etcdj.core.statemachine.auth.AuthInfo;
@@ -123,7 +122,7 @@ public final class ReadScheduler {
     }
   }
 
-  /// See [StreamPermit#readChunk]. The caller calls [#cancel] when the call ends.
+  /// See `StreamPermit.readChunk`. The caller calls [#cancel] when the call ends.
   void readChunk(Call call, Flow flow, LongFunction<RangeResult> read, Consumer<RangeResult> then) {
     // The sizes of earlier chunks say nothing about the next values.
     long maxBytes = admission.sizes().readBytes() / 2;

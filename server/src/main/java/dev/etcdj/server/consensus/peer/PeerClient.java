@@ -1,6 +1,5 @@
 package dev.etcdj.server.consensus.peer;
 
-import dev.etcdj.core.consensus.peer.PeerCalls;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
 import io.netty.handler.codec.http.DefaultFullHttpRequest;
@@ -67,7 +66,7 @@ public final class PeerClient {
     return new PeerClient(dialer, order, queues, idle, true, secondQueue);
   }
 
-  /// See [PeerCalls#inSecondQueue].
+  /// See `PeerCalls.inSecondQueue`.
   PeerClient inSecondQueue() {
     return new PeerClient(dialer, order, queues, idle, repeatsPosts, true);
   }
