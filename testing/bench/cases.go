@@ -84,6 +84,7 @@ var cases = []Case{
 	{Name: "list1k", About: "list of 1,000 keys, 16 clients", Load: lists("thousand", 1_000, 0, 16), Factor: 3},
 	{Name: "list10k", About: "list of 10,000 keys, 4 clients", Load: lists("get", keySpace, 0, 4)},
 	{Name: "page", About: "page of 1,000 out of 100,000 keys, 16 clients", Load: lists("page", pageSpace, 1_000, 16), Factor: 20},
+	{Name: "keys", About: "keys-only list of 10,000 keys, 4 clients", Load: keyLists(4)},
 	{Name: "fanout", About: "event to 1,000 watchers of one key", Run: fanOut, Factor: 5},
 	{Name: "fanout10k", About: "event to one of 10,000 watchers of 10,000 keys", Run: fanOutWide, Factor: 3,
 		Wanted: map[string]Bound{"put p99": {1, true}}},
@@ -185,6 +186,14 @@ func lists(folder string, keys int, limit int64, clients int) func(*Bench) (Load
 		}
 		load.ReplyBytes = int64(shown * (keyBytes + valueBytes))
 		return load, b.Fill(folder, keys, valueBytes)
+	}
+}
+
+func keyLists(clients int) func(*Bench) (Load, error) {
+	return func(b *Bench) (Load, error) {
+		load := closedLoop(clients, func(int) Source { return keyListSource("get") })
+		load.Conns, load.ReplyBytes = clients, keySpace*keyBytes
+		return load, b.Fill("get", keySpace, valueBytes)
 	}
 }
 

@@ -148,6 +148,11 @@ func listSource(folder string, limit int64) Source {
 	return newKeyed(methodRange, &pb.RangeRequest{Key: from, RangeEnd: to, Limit: limit}, 0, nil)
 }
 
+func keyListSource(folder string) Source {
+	from, to := folderRange(folder)
+	return newKeyed(methodRange, &pb.RangeRequest{Key: from, RangeEnd: to, KeysOnly: true}, 0, nil)
+}
+
 // txnSource makes transactions of four puts. Each goes to a folder of its own, because a transaction
 // may not put one key twice.
 func txnSource(folder string, keys int, random *rand.Rand) Source {
