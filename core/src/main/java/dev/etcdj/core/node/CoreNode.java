@@ -8,6 +8,7 @@ import dev.etcdj.core.consensus.peer.PeerCalls;
 import dev.etcdj.core.consensus.peer.PeerTransport;
 import dev.etcdj.core.consensus.raftnode.LogCompactor;
 import dev.etcdj.core.consensus.raftnode.RaftLoop;
+import dev.etcdj.core.consensus.raftnode.RaftView;
 import dev.etcdj.core.consensus.raftnode.ReadyPump;
 import dev.etcdj.core.consensus.raftnode.TransferReason;
 import dev.etcdj.core.consensus.raftnode.WalLog;
@@ -311,6 +312,12 @@ public final class CoreNode implements AutoCloseable {
   /// kind. Thread-safe.
   public long transfersTotal(TransferReason.Kind kind) {
     return events.transfers(kind);
+  }
+
+  /// Returns whether this member leads in `view` because the previous leader transferred leadership
+  /// to it. Thread-safe.
+  public boolean leadsByTransfer(RaftView view) {
+    return events.leadsByTransfer(view);
   }
 
   /// Returns how many times this member has proposed to revoke an expired lease. Thread-safe.

@@ -22,6 +22,9 @@ final class RaftEventDispatcher implements RaftEvents {
   private final PeerHealth health;
   private final Map<TransferReason.Kind, Long> transfers = new ConcurrentHashMap<>();
 
+  /// The term in which this member last campaigned because of a `TimeoutNow`, or 0.
+  private volatile long transferTerm;
+
   RaftEventDispatcher(
       TraceSink trace,
       Supplier<StateMachine> machine,
@@ -58,6 +61,7 @@ final class RaftEventDispatcher implements RaftEvents {
 
   @Override
   public void timeoutNowReceived(long term) {
+    transferTerm = term + 1;
     machine.get().lessor().expectRemainingTimes(term);
   }
 
@@ -76,5 +80,10 @@ final class RaftEventDispatcher implements RaftEvents {
   /// kind. Thread-safe.
   long transfers(TransferReason.Kind kind) {
     return transfers.getOrDefault(kind, 0L);
+  }
+
+  /// See [CoreNode#leadsByTransfer].
+  boolean leadsByTransfer(RaftView view) {
+    return view.isLeader() && view.term() == transferTerm;
   }
 }

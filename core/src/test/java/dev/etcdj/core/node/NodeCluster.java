@@ -125,6 +125,10 @@ final class NodeCluster implements AutoCloseable {
     return new NodeClient(new NodeServices(node.serviceParts(), options), tasks);
   }
 
+  CoreNode node(long id) {
+    return nodes.get(id);
+  }
+
   /// Makes member `id` the leader.
   void elect(long id) {
     runFor(1);

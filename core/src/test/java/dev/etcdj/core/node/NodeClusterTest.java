@@ -78,6 +78,19 @@ class NodeClusterTest {
   }
 
   @Test
+  void aLeaderKnowsWhetherLeadershipWasTransferredToIt() {
+    CoreNode first = cluster.node(1);
+    CoreNode second = cluster.node(2);
+    assertFalse(first.leadsByTransfer(first.raft().view()));
+
+    first.raft().transferLeader(2);
+    cluster.runFor(2);
+
+    assertTrue(second.leadsByTransfer(second.raft().view()));
+    assertFalse(first.leadsByTransfer(first.raft().view()));
+  }
+
+  @Test
   void aWatchGetsThePutOfAnotherMember() {
     List<WatchResponse> responses =
         cluster.connect(3).watch(WatchCreateRequest.newBuilder().setKey(KEY).build());

@@ -45,6 +45,9 @@ final class ElectionEntries {
           "corruption",
           "because its data was corrupt");
 
+  /// @param text what happened to the old leader
+  private record Cause(Kind kind, String text) {}
+
   private ElectionEntries() {}
 
   /// @param others all other entries
@@ -66,24 +69,38 @@ final class ElectionEntries {
   private static TimelineEntry explain(
       HistoryEvent election, ClusterHistory history, List<TimelineEntry> others) {
     String old = history.name(election.getPreviousLeader());
-    Optional<String> transfer = transferReason(election, history);
-    String cause =
-        transfer
-            .map(
-                reason ->
-                    "handed over "
-                        + PLANNED_TRANSFERS.getOrDefault(
-                            reason, FORCED_TRANSFERS.getOrDefault(reason, "(" + reason + ")")))
-            .or(() -> cause(old, Instant.ofEpochMilli(election.getTimeMillis()), others))
-            .orElse("lost its role for a cause that no history shows");
+    Cause cause =
+        transferReason(election, history)
+            .map(ElectionEntries::transfer)
+            .or(() -> transferSeenBySuccessor(election, history))
+            .orElseGet(() -> failure(old, Instant.ofEpochMilli(election.getTimeMillis()), others));
     return TimelineEntry.event(
-        transfer.filter(PLANNED_TRANSFERS::containsKey).isPresent()
-            ? Kind.LEADER_TRANSFER
-            : Kind.ELECTION,
+        cause.kind(),
         old,
         election.getTimeMillis(),
         "%s was elected in term %d, after the leader %s %s."
-            .formatted(history.name(election.getMember()), election.getNumber(), old, cause));
+            .formatted(
+                history.name(election.getMember()), election.getNumber(), old, cause.text()));
+  }
+
+  private static Cause transfer(String reason) {
+    String planned = PLANNED_TRANSFERS.get(reason);
+    return planned != null
+        ? new Cause(Kind.LEADER_TRANSFER, "handed over " + planned)
+        : new Cause(
+            Kind.ELECTION,
+            "handed over " + FORCED_TRANSFERS.getOrDefault(reason, "(" + reason + ")"));
+  }
+
+  /// Only the old leader knows why it transferred leadership. Its history is missing if it was
+  /// removed, is down, or runs etcd.
+  private static Optional<Cause> transferSeenBySuccessor(
+      HistoryEvent election, ClusterHistory history) {
+    return history.members().stream()
+        .flatMap(member -> member.events().stream())
+        .filter(event -> event.getByTransfer() && event.getNumber() == election.getNumber())
+        .findAny()
+        .map(_ -> new Cause(Kind.LEADER_TRANSFER, "handed over"));
   }
 
   private static Optional<String> transferReason(HistoryEvent election, ClusterHistory history) {
@@ -100,17 +117,20 @@ final class ElectionEntries {
         .map(event -> SafeText.of(event.getDetail()));
   }
 
-  private static Optional<String> cause(String leader, Instant time, List<TimelineEntry> others) {
+  private static Cause failure(String leader, Instant time, List<TimelineEntry> others) {
     Set<Kind> seen =
         others.stream()
             .filter(entry -> entry.kind() != Kind.MEMBERSHIP || isRemoval(entry))
             .filter(entry -> entry.member().equals(leader) && entry.isNear(time, MARGIN))
             .map(TimelineEntry::kind)
             .collect(Collectors.toSet());
-    return CAUSES.stream()
-        .filter(cause -> seen.contains(cause.getKey()))
-        .map(Map.Entry::getValue)
-        .findFirst();
+    return new Cause(
+        Kind.ELECTION,
+        CAUSES.stream()
+            .filter(cause -> seen.contains(cause.getKey()))
+            .map(Map.Entry::getValue)
+            .findFirst()
+            .orElse("lost its role for a cause that no history shows"));
   }
 
   private static boolean isRemoval(TimelineEntry change) {

@@ -237,6 +237,21 @@ class TimelineTest {
   }
 
   @Test
+  void aTransferIsNoTroubleWithoutTheHistoryOfTheOldLeader() {
+    event(3, 100, Kind.LEADER_ELECTED).setMember(2).setNumber(5).setPreviousLeader(1);
+    HistoryEvent.Builder onSuccessor = event(2, 101, Kind.LEADER_ELECTED);
+    onSuccessor.setMember(2).setNumber(5).setPreviousLeader(1).setByTransfer(true);
+    assertTrouble();
+    assertEquals(
+        "m2 was elected in term 5, after the leader 1 handed over.",
+        timeline().entries().getFirst().summary());
+
+    event(1, 100, Kind.LEADER_TRANSFERRED).setDetail("disk");
+    assertTrouble(
+        "100..100 m2 was elected in term 5, after the leader m1 handed over because its disk was slow or full.");
+  }
+
+  @Test
   void aMinuteWithoutDataHasAnEmptyRankingForThePage() {
     event(1, 92, Kind.CRASHED);
     var json = timeline().history().topOrEmpty(BEGIN, Rankings.By.CLIENT, Order.BYTES, 10).json();

@@ -84,6 +84,7 @@ final class HistoryWiring {
     StateChanges changes =
         new StateChanges(
             core.raft()::view,
+            core.node()::leadsByTransfer,
             membership,
             id -> parts.transport.activeSince(id) != 0,
             state.alarms(),

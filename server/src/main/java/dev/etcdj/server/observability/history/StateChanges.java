@@ -21,6 +21,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.function.LongPredicate;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
@@ -29,6 +30,7 @@ import java.util.stream.Collectors;
 @OwnedBy("reports")
 public final class StateChanges {
   private final Supplier<RaftView> raft;
+  private final Predicate<RaftView> leadsByTransfer;
   private final Membership membership;
   private final LongPredicate isConnected;
   private final AlarmStore alarmStore;
@@ -49,11 +51,13 @@ public final class StateChanges {
   /// @param isConnected whether the member has a stream from the peer with that ID
   public StateChanges(
       Supplier<RaftView> raft,
+      Predicate<RaftView> leadsByTransfer,
       Membership membership,
       LongPredicate isConnected,
       AlarmStore alarmStore,
       Metrics metrics) {
     this.raft = raft;
+    this.leadsByTransfer = leadsByTransfer;
     this.membership = membership;
     this.isConnected = isConnected;
     this.alarmStore = alarmStore;
@@ -121,7 +125,8 @@ public final class StateChanges {
       events.add(
           about(Kind.LEADER_ELECTED, view.leader())
               .setNumber(view.term())
-              .setPreviousLeader(view.term() == term ? 0 : leader));
+              .setPreviousLeader(view.term() == term ? 0 : leader)
+              .setByTransfer(leadsByTransfer.test(view)));
       leader = view.leader();
       term = view.term();
     } else if (hasLeader && !view.hasLeader()) {

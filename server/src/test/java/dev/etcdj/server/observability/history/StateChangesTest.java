@@ -23,7 +23,12 @@ class StateChangesTest {
     try (Metrics metrics = new Metrics(about, () -> 0)) {
       StateChanges changes =
           new StateChanges(
-              machine.raft::view, machine.membership, _ -> true, machine.alarms, metrics);
+              machine.raft::view,
+              _ -> false,
+              machine.membership,
+              _ -> true,
+              machine.alarms,
+              metrics);
       machine.raft.follow(1, 2);
       assertEquals(List.of(), memberEvents(changes));
       apply(ConfChange.Kind.ADD_NODE, 1);
