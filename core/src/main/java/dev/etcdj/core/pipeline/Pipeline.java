@@ -176,8 +176,12 @@ public final class Pipeline {
         authorize(call, access.authenticateNow(call.operation(), call), auth);
       }
       case ADMIT_WRITE -> {
+        // A write that can no longer succeed must not wait for a further limit.
         refuseWriteIfStopped(call);
-        execute(call);
+        var _ = call.principal();
+        if (call.permit().admitWrite()) {
+          execute(call);
+        }
       }
       case RESPOND -> call.sendResponse();
       case RECEIVE, VALIDATE, AUTHORIZE, EXECUTE ->

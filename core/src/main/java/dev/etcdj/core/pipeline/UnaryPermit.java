@@ -30,8 +30,9 @@ public interface UnaryPermit extends Permit {
   /// Admits a write, which then counts against the limit on writes in progress, and reserves memory
   /// for its response.
   ///
-  /// @return false if the write has to wait. The policy later calls [UnaryLifecycle#resume] or ends
-  ///     the call
+  /// @return false if the write has to wait. The policy later ends the call, or calls
+  ///     [UnaryLifecycle#resume]. The pipeline then calls this method again, because the store may
+  ///     have grown meanwhile, and the write may have to wait for another limit
   /// @throws EtcdException if the write is too large for this member
   boolean admitWrite();
 

@@ -272,12 +272,7 @@ final class UnaryAdmission<Q extends MessageLite> extends CallAdmission<UnaryLif
     }
     try {
       switch (call.stage()) {
-        case ADMIT_WRITE -> {
-          // The store may have grown meanwhile, and the write may still lack the other limiter.
-          if (admitWrite()) {
-            call.resume();
-          }
-        }
+        case ADMIT_WRITE -> call.resume();
         case EXECUTE -> execute(Objects.requireNonNull(read, "only a read waits in this stage"));
         default -> {
           account.add(-builtBytes);

@@ -134,6 +134,21 @@ class WaitingCallTest {
     assertRefused(RpcError.STOPPED, writeThatWaits(member.machine.proposer::refuseNew));
   }
 
+  @Test
+  void aWriteWaitsForMemoryAfterTheWindow() {
+    assertWaits(writeThatLacksMemoryToo(() -> {}));
+  }
+
+  @Test
+  void aWriteDoesNotGoOnToWaitForMemoryIfTheMemberStops() {
+    assertRefused(RpcError.STOPPED, writeThatLacksMemoryToo(member.machine.proposer::refuseNew));
+  }
+
+  @Test
+  void aWriteDoesNotGoOnToWaitForMemoryIfItsTokenIsRevoked() {
+    assertRefused(RpcError.INVALID_AUTH_TOKEN, writeThatLacksMemoryToo(this::changePassword));
+  }
+
   /// Two writes whose events are not sent fill the share that alice has of the window.
   private void fillTheWindow() {
     long revision = member.machine.kv.revision() + 1;
@@ -143,7 +158,25 @@ class WaitingCallTest {
   }
 
   private TestClient.Exchange writeThatWaits(Runnable meanwhile) {
-    TestClient.Exchange write = call(alice, put, value("b/waits", 1));
+    return writeThatWaits(value("b/waits", 1), meanwhile);
+  }
+
+  private TestClient.Exchange writeThatLacksMemoryToo(Runnable meanwhile) {
+    var header =
+        RequestHeader.newBuilder()
+            .setUsername("root")
+            .setAuthRevision(member.now("root").revision());
+    var large = value("b/waits", VALUE_BYTES);
+    member.commit(InternalRaftRequest.newBuilder().setHeader(header).setPut(large).build());
+    // The client reads no response.
+    while (member.admission.responses().waiting() == 0) {
+      call(root, range, GET);
+    }
+    return writeThatWaits(value("b/waits", 1).toBuilder().setPrevKv(true).build(), meanwhile);
+  }
+
+  private TestClient.Exchange writeThatWaits(PutRequest request, Runnable meanwhile) {
+    TestClient.Exchange write = call(alice, put, request);
     meanwhile.run();
     assertWaits(write);
 
