@@ -43,19 +43,18 @@ public final class TokenAuthenticator implements Authenticator {
     if (token.startsWith(BEARER)) {
       token = token.substring(BEARER.length());
     }
+    // Read the applied index before the lookup. If the token's entry were applied between a failed
+    // lookup and this read, a valid token would look like one that has expired.
+    long appliedIndex = applier.appliedIndex();
     AuthInfo principal = tokens.find(token, revision);
     if (principal != null) {
       return principal;
     }
-    if (!isEntryUnapplied(token)) {
+    if (tokens.creationIndex(token) <= appliedIndex) {
       throw RpcError.INVALID_AUTH_TOKEN.exception();
     }
     awaitEntry(token, callback);
     return null;
-  }
-
-  private boolean isEntryUnapplied(String token) {
-    return tokens.creationIndex(token) > applier.appliedIndex();
   }
 
   /// Waits until this member has applied the log entry that created `token`. The client may have
@@ -69,7 +68,7 @@ public final class TokenAuthenticator implements Authenticator {
         new ReadCallback() {
           @Override
           public void ready() {
-            if (isEntryUnapplied(token)) {
+            if (tokens.creationIndex(token) > applier.appliedIndex()) {
               callback.failed(RpcError.INVALID_AUTH_TOKEN.exception());
             } else {
               callback.ready();

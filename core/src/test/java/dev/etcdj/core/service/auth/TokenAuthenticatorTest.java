@@ -5,15 +5,19 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import dev.etcdj.core.consensus.read.ReadCallback;
+import dev.etcdj.core.login.TokenProvider;
 import dev.etcdj.core.node.NodeFixture;
 import dev.etcdj.core.pipeline.Caller;
 import dev.etcdj.core.pipeline.RecordingCall;
+import dev.etcdj.core.statemachine.apply.Machine;
 import dev.etcdj.core.statemachine.auth.AuthInfo;
+import dev.etcdj.core.statemachine.state.ApplyResult;
 import dev.etcdj.proto.etcdserverpb.RangeRequest;
 import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.proto.status.RpcError;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Consumer;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
@@ -42,10 +46,14 @@ class TokenAuthenticatorTest {
   }
 
   private AuthInfo who(String token, String certificateName) {
+    return who(member.authenticator, token, certificateName);
+  }
+
+  private AuthInfo who(TokenAuthenticator authenticator, String token, String certificateName) {
     RecordingCall<RangeRequest> call =
         new RecordingCall<>(1, RangeRequest.getDefaultInstance(), new ArrayList<>());
     call.caller = new Caller(token, certificateName, null);
-    return member.authenticator.authenticate(call, waiting);
+    return authenticator.authenticate(call, waiting);
   }
 
   @Test
@@ -80,12 +88,50 @@ class TokenAuthenticatorTest {
     assertEquals(List.of(RpcError.INVALID_AUTH_TOKEN.text()), woken);
   }
 
+  /// The apply loop runs on another thread than the call.
+  @Test
+  void aTokenIsAcceptedIfItsEntryIsAppliedRightAfterTheLookup() {
+    TokenProvider tokens = member.credentials.tokens();
+    TokenProvider overtakenByApply =
+        new TokenProvider() {
+          @Override
+          public AuthInfo find(String token, long authRevision) {
+            AuthInfo found = tokens.find(token, authRevision);
+            assertEquals(token, member.logIn("alice"));
+            return found;
+          }
+
+          @Override
+          public long creationIndex(String token) {
+            return tokens.creationIndex(token);
+          }
+
+          @Override
+          public String newPrefix() {
+            return tokens.newPrefix();
+          }
+
+          @Override
+          public void issue(ApplyResult.LoggedIn login, Consumer<String> callback) {
+            tokens.issue(login, callback);
+          }
+        };
+    Machine machine = member.machine;
+    String token = "letters." + (machine.applier.appliedIndex() + 1);
+    var authenticator =
+        new TokenAuthenticator(machine.state, machine.applier, machine.reads, overtakenByApply);
+
+    assertNull(who(authenticator, token, null));
+    assertEquals(List.of("ready"), woken);
+    assertEquals(member.now("alice"), who(token, null));
+  }
+
   @Test
   void anUnusedTokenEnds() {
     String used = member.logIn("alice");
     String unused = member.logIn("alice");
     for (int i = 0; i < 4; i++) {
-      member.machine.advance(200 * dev.etcdj.core.statemachine.apply.Machine.SECOND);
+      member.machine.advance(200 * Machine.SECOND);
       assertEquals(member.now("alice"), who(used, null));
     }
     assertThrows(EtcdException.class, () -> who(unused, null));
