@@ -18,6 +18,7 @@ import (
 	"time"
 
 	"dev.etcdj/testing/launch"
+	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	clientv3 "go.etcd.io/etcd/client/v3"
 )
 
@@ -31,8 +32,8 @@ type audit struct {
 	client *clientv3.Client
 	prefix string
 	lease  clientv3.LeaseID
-	// leaseEnded and watchEnded are set if the client gives them up.
-	leaseEnded, watchEnded atomic.Bool
+	// leaseEnded is set if the client gives the lease up.
+	leaseEnded atomic.Bool
 
 	mu           sync.Mutex
 	acknowledged map[string]int64 // the revision of each key
@@ -40,6 +41,7 @@ type audit struct {
 	failed       int
 	lastWrite    time.Time
 	longestPause time.Duration
+	watchEnd     error // set if the client gives the watch up
 }
 
 // auditCommand exits with status 1 if something was lost that the flags do not allow.
@@ -128,16 +130,34 @@ func (a *audit) begin(leaseTTL int64) error {
 		a.leaseEnded.Store(true)
 	}()
 	go func() {
-		for response := range a.client.Watch(ctx, a.prefix, clientv3.WithPrefix(), clientv3.WithRev(grant.Revision+1)) {
+		end := a.watch(grant.Revision + 1)
+		a.mu.Lock()
+		defer a.mu.Unlock()
+		a.watchEnd = fmt.Errorf("the watch has ended: %v", end)
+	}()
+	return nil
+}
+
+// watch counts the events from a revision on, and returns the error that ends the watch.
+func (a *audit) watch(next int64) error {
+	for {
+		var end error
+		for response := range a.client.Watch(context.Background(), a.prefix, clientv3.WithPrefix(), clientv3.WithRev(next)) {
+			end = response.Err()
 			a.mu.Lock()
 			for _, event := range response.Events {
 				a.events[string(event.Kv.Key)]++
+				next = event.Kv.ModRevision + 1
 			}
 			a.mu.Unlock()
 		}
-		a.watchEnded.Store(true)
-	}()
-	return nil
+		// The client logs in before it resumes a watch, and ends the watch if the login fails. That happens if
+		// the login reaches a member that has just been removed, also in a cluster of etcd.
+		if a.client.Password == "" || !errors.Is(end, rpctypes.ErrStopped) {
+			return end
+		}
+		fmt.Println("the watch goes on after a login on a member that has stopped")
+	}
 }
 
 func (a *audit) write(running context.Context, writer int) {
@@ -194,12 +214,14 @@ func (a *audit) checkWatchAndLease() error {
 		if err != nil {
 			return err
 		}
-		if left.TTL < 0 || a.leaseEnded.Load() || a.watchEnded.Load() {
-			return fmt.Errorf("the lease has %d s left; its keepalive has ended: %v; the watch has ended: %v",
-				left.TTL, a.leaseEnded.Load(), a.watchEnded.Load())
+		if left.TTL < 0 || a.leaseEnded.Load() {
+			return fmt.Errorf("the lease has %d s left; its keepalive has ended: %v", left.TTL, a.leaseEnded.Load())
 		}
 		a.mu.Lock()
 		defer a.mu.Unlock()
+		if a.watchEnd != nil {
+			return a.watchEnd
+		}
 		for key := range a.acknowledged {
 			if a.events[key] != 1 {
 				return fmt.Errorf("%s had %d events", key, a.events[key])
