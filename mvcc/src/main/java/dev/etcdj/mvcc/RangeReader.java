@@ -237,7 +237,13 @@ final class RangeReader {
     if (query.keysOnly()) {
       collector.add(
           WireKeyValue.encode(
-              entry.key(), entry.create(), entry.modMain(), entry.version(), ByteString.EMPTY, 0));
+              entry.keyBuffer(),
+              entry.keyLength(),
+              entry.create(),
+              entry.modMain(),
+              entry.version(),
+              ByteString.EMPTY,
+              0));
     } else {
       collector.addStored(entry.modMain(), entry.modSub());
     }

@@ -26,15 +26,21 @@ public sealed class IndexEntry {
 
     @Override
     public byte[] key() {
-      int length = keyLength();
-      if (lastLeaf == super.leaf && lastPosition == super.position - 1 && length <= buffer.length) {
+      return Arrays.copyOf(keyBuffer(), keyLength());
+    }
+
+    @Override
+    public byte[] keyBuffer() {
+      if (lastLeaf == super.leaf
+          && lastPosition == super.position - 1
+          && keyLength() <= buffer.length) {
         super.leaf.keys().copySuffix(super.position, buffer);
       } else {
         buffer = super.key();
         lastLeaf = super.leaf;
       }
       lastPosition = super.position;
-      return Arrays.copyOf(buffer, length);
+      return buffer;
     }
   }
 
@@ -61,6 +67,12 @@ public sealed class IndexEntry {
   /// Copy of the key.
   public byte[] key() {
     return leaf.keys().get(position);
+  }
+
+  /// Returns an array that begins with the key, which saves a copy in a scan. The caller must not
+  /// change or keep it, because the scan overwrites it with the next key.
+  public byte[] keyBuffer() {
+    return key();
   }
 
   /// The length of the key.

@@ -61,16 +61,28 @@ public final class WireKeyValue {
       long version,
       ByteString value,
       long lease) {
+    return encode(key, key.length, createRevision, modRevision, version, value, lease);
+  }
+
+  /// Encodes a put whose key is the first `keyLength` bytes of `key`.
+  public static byte[] encode(
+      byte[] key,
+      int keyLength,
+      long createRevision,
+      long modRevision,
+      long version,
+      ByteString value,
+      long lease) {
     int valueLength = value.size();
     byte[] to =
         new byte
-            [keySize(key)
+            [keySize(keyLength)
                 + numberSize(createRevision)
                 + numberSize(modRevision)
                 + numberSize(version)
                 + (valueLength == 0 ? 0 : 1 + varintSize(valueLength) + valueLength)
                 + numberSize(lease)];
-    int at = putKey(to, key);
+    int at = putKey(to, key, keyLength);
     at = putNumber(to, at, CREATE_REVISION, createRevision);
     at = putNumber(to, at, MOD_REVISION, modRevision);
     at = putNumber(to, at, VERSION, version);
@@ -86,8 +98,8 @@ public final class WireKeyValue {
 
   /// Encodes a deletion: the key and nothing else (KV-8).
   public static byte[] encodeTombstone(byte[] key) {
-    byte[] to = new byte[keySize(key)];
-    putKey(to, key);
+    byte[] to = new byte[keySize(key.length)];
+    putKey(to, key, key.length);
     return to;
   }
 
@@ -215,18 +227,18 @@ public final class WireKeyValue {
     throw new IllegalArgumentException("KeyValue with an endless number");
   }
 
-  private static int keySize(byte[] key) {
-    return key.length == 0 ? 0 : 1 + varintSize(key.length) + key.length;
+  private static int keySize(int length) {
+    return length == 0 ? 0 : 1 + varintSize(length) + length;
   }
 
-  private static int putKey(byte[] to, byte[] key) {
-    if (key.length == 0) {
+  private static int putKey(byte[] to, byte[] key, int length) {
+    if (length == 0) {
       return 0;
     }
     to[0] = KEY;
-    int at = putVarint(to, 1, key.length);
-    System.arraycopy(key, 0, to, at, key.length);
-    return at + key.length;
+    int at = putVarint(to, 1, length);
+    System.arraycopy(key, 0, to, at, length);
+    return at + length;
   }
 
   private static int numberSize(long number) {
