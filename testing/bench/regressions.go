@@ -9,7 +9,7 @@ import (
 )
 
 // regressionPercent is how much worse than the baseline a figure may be before the bench lists it.
-const regressionPercent = 15
+const regressionPercent = 10
 
 // regressions are the figures of one table that are worse than the baseline's.
 type regressions []string

@@ -10,7 +10,7 @@ func TestReportOfFigures(t *testing.T) {
 		{theirs, "case figure etcd etcd-j wanted verdict idle ready, s 1.00 3.00 ≤ 2x missed case figure etcd-j / etcd idle ready 3.00"},
 		// A ratio to etcd has no verdict in a run without etcd.
 		{baseline, "case figure baseline etcd-j wanted verdict idle ready, s 1.00 3.00 ≤ 2x case figure etcd-j / baseline idle ready 3.00 " +
-			"More than 15 % worse than the baseline: - idle, ready: 3.00"},
+			"More than 10 % worse than the baseline: - idle, ready: 3.00"},
 	} {
 		row := &Row{
 			Case:  Case{About: "idle", Wanted: map[string]Bound{"ready": {Max: 2, ByTheir: true}}},
