@@ -93,9 +93,13 @@ final class ElectionEntries {
   }
 
   /// Only the old leader knows why it transferred leadership. Its history is missing if it was
-  /// removed, is down, or runs etcd.
+  /// removed, is down, or runs etcd. If its history is there without the transfer, it has crashed
+  /// before it could record it, and the crash is the better explanation.
   private static Optional<Cause> transferSeenBySuccessor(
       HistoryEvent election, ClusterHistory history) {
+    if (history.members().stream().anyMatch(one -> one.id() == election.getPreviousLeader())) {
+      return Optional.empty();
+    }
     return history.members().stream()
         .flatMap(member -> member.events().stream())
         .filter(event -> event.getByTransfer() && event.getNumber() == election.getNumber())
