@@ -1,5 +1,6 @@
 package dev.etcdj.raft;
 
+import dev.etcdj.raft.check.LostEntries;
 import dev.etcdj.raft.confchange.Configuration;
 import dev.etcdj.raft.log.RaftLog;
 import dev.etcdj.raft.log.Snapshot;
@@ -11,6 +12,9 @@ final class FollowerLog {
   private final Raft raft;
   private final RaftLog log;
   private final long id;
+
+  /// The highest commit index in a heartbeat. This node has acknowledged the entries through it.
+  private long heartbeatCommit;
 
   FollowerLog(Raft raft) {
     this.raft = raft;
@@ -46,10 +50,19 @@ final class FollowerLog {
     }
   }
 
-  /// Moves the commit index and answers. The leader sends no commit index above what it knows to
-  /// be in this log.
+  /// Moves the commit index and responds. The leader sends no commit index above what this node
+  /// has acknowledged, but an older copy of the data may hold other entries there. So the index
+  /// counts only if the log ends in the leader's term, which makes it a prefix of the leader's log.
+  /// Otherwise the leader has more to append, and an append checks the logs before it commits.
+  ///
+  /// @throws LostEntries if the commit index is above the last entry
   void heartbeat(Message.Heartbeat beat) {
-    log.commitTo(beat.commit());
+    if (beat.commit() > log.committed()) {
+      heartbeatCommit = Math.max(heartbeatCommit, beat.commit());
+      if (beat.commit() > log.lastIndex() || log.lastTerm() == beat.term()) {
+        log.commitTo(beat.commit());
+      }
+    }
     // A commit index shows that this node has durably acknowledged entries. Before that, its owner
     // could take a restart for the first start, and not wait for the promise to end.
     long sentNanos = raft.config.lease().isEnabled() && beat.commit() > 0 ? beat.sentNanos() : 0;
@@ -91,7 +104,16 @@ final class FollowerLog {
 
   /// Says where the two logs may still match, so that the leader needs one probe for each term and
   /// not for each entry (RAFT-51).
+  ///
+  /// @throws LostEntries if the logs differ at an entry that this node has acknowledged. The leader
+  ///     would never send that entry again.
   private void reject(long leader, long prevTerm, long prev) {
+    if (prev > log.committed() && prev <= heartbeatCommit) {
+      throw new LostEntries(
+          ("this member had acknowledged entry %d of term %d, but its log has term %d there: "
+                  + "the data directory is an older copy, or its disk has lost writes")
+              .formatted(prev, prevTerm, log.term(prev)));
+    }
     long hint = log.lastIndexWithTermUpTo(Math.min(prev, log.lastIndex()), prevTerm);
     long hintTerm = Math.max(0, log.term(hint));
     raft.outbox.sendWhenDurable(
