@@ -80,7 +80,8 @@ func (r *run) newObjects(k kind, first, count int) []*object {
 	return objects
 }
 
-// putAll puts the objects in one transaction, and sends it again while the server refuses it.
+// putAll puts the objects in one transaction, and sends it again after a temporary error. An
+// attempt that has timed out may be applied later, so a compare lets only one attempt write.
 func (r *run) putAll(ctx context.Context, client *clientv3.Client, objects []*object, version, size int, lease clientv3.LeaseID) error {
 	values := make([]byte, 0, size+8)
 	puts := make([]clientv3.Op, len(objects))
@@ -91,11 +92,21 @@ func (r *run) putAll(ctx context.Context, client *clientv3.Client, objects []*ob
 		puts[i] = clientv3.OpPut(o.key, "", clientv3.WithLease(lease))
 		puts[i].WithValueBytes(values[from:])
 	}
+	first := objects[0]
+	unchanged := clientv3.Compare(clientv3.ModRevision(first.key), "=", first.stored.revision)
 	for attempt := 1; ; attempt++ {
-		response, err := client.Txn(ctx).Then(puts...).Commit()
+		response, err := client.Txn(ctx).If(unchanged).Then(puts...).Else(clientv3.OpGet(first.key)).Commit()
 		if err == nil {
+			revision := response.Header.Revision
+			if !response.Succeeded {
+				found := response.Responses[0].GetResponseRange().GetKvs()
+				if attempt == 1 || len(found) == 0 {
+					return fmt.Errorf("somebody else has written %s", first.key)
+				}
+				revision = found[0].ModRevision
+			}
 			for _, o := range objects {
-				o.stored.revision = response.Header.Revision
+				o.stored.revision = revision
 			}
 			return nil
 		}
