@@ -259,16 +259,6 @@ final class RemotePeer {
     }
   }
 
-  /// Closes the peer's stream of this kind too. In a partition, the peer's reader times out as ours
-  /// did, but its FIN is lost. Proposals written to that stream after the partition would be lost
-  /// until TCP notices. The pipeline carries them until the peer dials again.
-  void readerTimedOut(StreamKind kind) {
-    OutgoingStream stream = current(kind);
-    if (stream != null) {
-      stream.close("the peer is silent");
-    }
-  }
-
   /// A dial came to nothing. Said once per reason, because it is tried ten times a second.
   synchronized void dialFailed(StreamKind kind, String reason) {
     if (!stopped && !reason.equals(lastDialFailure.put(kind, reason))) {

@@ -262,9 +262,6 @@ final class StreamReader {
           cause instanceof ReadTimeoutException
               ? "read timed out"
               : String.valueOf(cause.getMessage());
-      if (established && cause instanceof ReadTimeoutException) {
-        peer.readerTimedOut(kind);
-      }
       ctx.close();
     }
 

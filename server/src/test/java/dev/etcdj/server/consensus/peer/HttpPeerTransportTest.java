@@ -12,7 +12,6 @@ import dev.etcdj.raft.log.Entry;
 import dev.etcdj.raft.log.EntryType;
 import dev.etcdj.raft.log.Snapshot;
 import dev.etcdj.raft.message.Message;
-import dev.etcdj.testkit.FaultyLink;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
@@ -90,30 +89,6 @@ class HttpPeerTransportTest {
       a.transport.send(List.of(vote));
       assertEquals(vote, b.next());
       assertEquals(0, a.transport.activeSince(2));
-    }
-  }
-
-  @Test
-  void aProposalAfterAPartitionAvoidsTheStreamThatThePeerHasClosed() throws Exception {
-    try (TestMember a = new TestMember(1);
-        TestMember b = new TestMember(2);
-        FaultyLink toA = new FaultyLink(a.url.getPort());
-        FaultyLink toB = new FaultyLink(b.url.getPort())) {
-      a.transport.addPeer(2, List.of(toB.url()));
-      b.transport.addPeer(1, List.of(toA.url()));
-      connected(a, b);
-      toA.cut(_ -> true);
-      toB.cut(_ -> true);
-      await(
-          () -> a.transport.activeSince(2) == 0 && b.transport.activeSince(1) == 0,
-          "read timeouts");
-      await(() -> a.transport.find(2).streamsOpen() == 0, "the end of the streams to b");
-      // The connections that b has dialed recover later, so its FIN has not reached a.
-      toB.heal();
-      await(() -> a.transport.activeSince(2) != 0, "a stream from b");
-      Message proposal = new Message.Propose(1, 2, 0, entries(0, -1, 1, 10));
-      a.transport.send(List.of(proposal));
-      assertEquals(proposal, b.next());
     }
   }
 
