@@ -55,7 +55,6 @@ func (b *Bench) PutEach(folder string, total int64, keys int) (Histogram, error)
 	if err != nil {
 		return Histogram{}, err
 	}
-	run.Measure()
 	latency, _, err := run.Wait()
 	if err != nil {
 		return latency, fmt.Errorf("putting %d times in %s: %w", total, folder, err)

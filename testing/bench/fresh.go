@@ -39,7 +39,6 @@ func fresh(name, about string, ops int64, load func(*Bench) (Load, error)) Case 
 			if err != nil {
 				return Sample{}, err
 			}
-			run.Measure()
 			latency, errors, failure := run.Wait()
 			s, err := meter.Stop()
 			if err != nil {

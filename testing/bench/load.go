@@ -60,9 +60,13 @@ type slot struct {
 	since  time.Time
 }
 
-// StartLoad connects and starts all clients, in the warming phase.
+// StartLoad connects and starts all clients. A load with a total is measured from its first response.
+// Any other load warms up until Measure is called.
 func StartLoad(endpoints []string, load Load) (*LoadRun, error) {
 	r := &LoadRun{}
+	if load.Total > 0 {
+		r.Measure()
+	}
 	connect := DialH2
 	if load.Endpoints != nil {
 		endpoints, connect = load.Endpoints, DialSecureH2

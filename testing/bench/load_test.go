@@ -82,7 +82,6 @@ func TestEveryOperationIsCountedOnce(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	run.Measure()
 	latency, errors, err := run.Wait()
 	if err != nil || errors != 0 || latency.total != 5_000 || s.puts.Load() != 5_000 || len(s.keys) != 5_000 {
 		t.Errorf("%d measured, %d errors (%v), %d served, %d keys; want 5000 of each", latency.total, errors, err, s.puts.Load(), len(s.keys))
@@ -97,7 +96,6 @@ func TestErrorsAreNoOperations(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	run.Measure()
 	latency, errors, err := run.Wait()
 	if err == nil || errors != 100 || latency.total != 900 {
 		t.Errorf("%d measured, %d errors (%v); want 900, 100 and the error's text", latency.total, errors, err)
@@ -112,7 +110,6 @@ func TestShortRepliesAreErrors(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		run.Measure()
 		if _, errors, _ := run.Wait(); (errors > 0) != (wanted > 3<<20) {
 			t.Errorf("replies of 3 MiB, %d bytes wanted: %d errors", wanted, errors)
 		}

@@ -98,7 +98,6 @@ func discard(endpoint string, size int64) error {
 	if err != nil {
 		return err
 	}
-	run.Measure()
 	_, _, err = run.Wait()
 	return err
 }
