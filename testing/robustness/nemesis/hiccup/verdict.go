@@ -51,7 +51,7 @@ func Judge(s Schedule, p Plays) (worse, deliberate []Finding) {
 			if slices.Min(build) <= f.limit {
 				continue
 			}
-			if f.Reason = reasonFor(s, f); f.Reason == "" {
+			if f.Reason = reasonFor(s, p, f); f.Reason == "" {
 				worse = append(worse, f)
 			} else {
 				deliberate = append(deliberate, f)

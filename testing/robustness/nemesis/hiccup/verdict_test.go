@@ -4,6 +4,7 @@ import (
 	"os"
 	"strings"
 	"testing"
+	"time"
 )
 
 func playsOf(item Item, values ...float64) (plays []Costs) {
@@ -53,6 +54,32 @@ func TestASlowStartIsExcusedOnlyAgainstEtcdAndForClientsThatNeedTheMember(t *tes
 		worse, deliberate := Judge(s, Plays{playsOf(item, 9), playsOf(item, 1, 1), playsOf(item, 1)})
 		if len(deliberate) != excused || len(worse) != 2-excused || worse[len(worse)-1].Baseline != Release {
 			t.Errorf("%s: worse %v, deliberate %v", route, worse, deliberate)
+		}
+	}
+}
+
+func TestLostWritesAfterAPartitionAreExcusedOnlyIfEtcdLosesOneToo(t *testing.T) {
+	lost := Item{"Java", onlyFollower, grant, failedCalls}
+	partition := Hiccup{Kind: "partition", Members: []int{Follower}, Lasts: 8 * time.Second}
+	for _, test := range []struct {
+		name    string
+		hiccup  Hiccup
+		item    Item
+		etcdPut float64
+		excused int
+	}{
+		{"etcd loses a put", partition, lost, 7.5, 1},
+		{"etcd loses none", partition, lost, 1.5, 0},
+		{"new calls are slow", partition, lost.with(timeToServe), 7.5, 0},
+		{"a read", partition, Item{"Java", onlyFollower, get, failedCalls}, 7.5, 0},
+		{"a client with a choice", partition, Item{"Java", allEndpoints, grant, failedCalls}, 7.5, 0},
+		{"a short partition", Hiccup{Kind: "partition", Members: []int{Follower}, Lasts: 4 * time.Second}, lost, 7.5, 0},
+		{"a pause", Hiccup{Kind: "pause", Members: []int{Follower}, Lasts: 8 * time.Second}, lost, 7.5, 0},
+	} {
+		etcd := []Costs{{}, {Item{"Go", onlyFollower, put, timeToNormal}: test.etcdPut}}
+		worse, deliberate := Judge(Schedule{Hiccups: []Hiccup{test.hiccup}}, Plays{playsOf(test.item, 4), etcd, playsOf(test.item, 0)})
+		if len(deliberate) != test.excused || len(worse) != 2-test.excused || worse[len(worse)-1].Baseline != Release {
+			t.Errorf("%s: worse %v, deliberate %v", test.name, worse, deliberate)
 		}
 	}
 }
