@@ -124,7 +124,9 @@ func (s series) addTo(costs Costs, item Item, start, end, now time.Time) {
 	for _, c := range s {
 		if c.endOr(now).After(start) && c.isAbnormal(now) {
 			abnormal++
-			if c.failed {
+			// A call that still hangs was not served. Otherwise a cluster that has not recovered would
+			// have fewer failures than one that has.
+			if c.failed || c.isOpen() {
 				failed++
 			}
 		}

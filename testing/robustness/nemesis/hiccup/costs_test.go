@@ -33,7 +33,8 @@ func TestCostsOfAHiccupFromSecond2To5(t *testing.T) {
 		{"calls fail after its end", "..xxxxxx....", 6, 6, 2, 2, true},
 		{"one normal call is not enough", "..321.2.....", 0, 4, 1, 3, true},
 		{"a later stray call counts, but moves no time", "..321....2..", 0, 4, 0, 0, true},
-		{"a call hangs", "..?.........", 0, 1, 0, 7, true},
+		{"a call hangs", "..?.........", 1, 1, 0, 7, true},
+		{"all calls hang", "..??????????", 10, 10, 6, 7, false},
 		{"never normal", "..xxxxxxxxxx", 10, 10, 6, 6, false},
 	} {
 		s, costs, now := seriesOf(test.calls), Costs{}, at(len(test.calls))
