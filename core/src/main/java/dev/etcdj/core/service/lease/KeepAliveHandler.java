@@ -38,7 +38,9 @@ final class KeepAliveHandler implements StreamHandler<LeaseKeepAliveRequest> {
 
   /// A stream with more pending keepalives than this has a backlog. Its keepalives then go to the
   /// leader through a separate queue, so that they do not delay the keepalives of other streams.
-  private static final int BACKLOG_THRESHOLD = 16;
+  /// Each busy stream still puts this many before theirs, where etcd puts one. Four are enough for
+  /// a client with two leases that repeats a late keepalive.
+  private static final int BACKLOG_THRESHOLD = 4;
 
   private static final long STALE_AFTER_NANOS = 500_000_000L;
 

@@ -176,8 +176,7 @@ class KeepAliveHandlerTest {
     assertEquals(List.of("1: 0", "3: 0", "2: 58"), received);
   }
 
-  @Test
-  void aSlowRoundTripIsNotRepeated() {
+  private void followAnotherMember() {
     String json = "{\"id\":7,\"peerURLs\":[\"http://leader:2380\"]}";
     Bytes context = Bytes.wrap(json.getBytes(StandardCharsets.UTF_8));
     ConfChange add = ConfChange.single(ConfChange.Kind.ADD_NODE, 7, 0, context);
@@ -186,6 +185,23 @@ class KeepAliveHandlerTest {
     fixture.machine.membership.members().stream()
         .filter(member -> member.id() != fixture.machine.membership.self())
         .forEach(leader -> fixture.raft.follow(leader.id(), 2));
+  }
+
+  /// LEASE-55. Each queue has at most four batches in flight.
+  @Test
+  void theFifthPendingKeepAliveOfAStreamTakesTheSecondQueue() {
+    followAnotherMember();
+    List<PeerCalls.ResponseCallback> forwarded = new ArrayList<>();
+    fixture.leader = (_, _, _, _, answer) -> forwarded.add(answer);
+    for (long id = 1; id <= 5; id++) {
+      keepAlive(id);
+    }
+    assertEquals(5, forwarded.size());
+  }
+
+  @Test
+  void aSlowRoundTripIsNotRepeated() {
+    followAnotherMember();
     List<PeerCalls.ResponseCallback> forwarded = new ArrayList<>();
     fixture.leader = (_, _, _, _, answer) -> forwarded.add(answer);
     keepAlive(LIVE);
