@@ -7,6 +7,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.Map;
+import java.util.PriorityQueue;
 import java.util.SequencedSet;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -83,12 +84,23 @@ final class CallQueues {
     loop.execute(
         () -> {
           dispatchDue = false;
-          // A kind with many connections would otherwise take every one that becomes idle.
-          queues.values().stream()
-              .sorted(Comparator.comparingInt(queue -> queue.inFlight.size()))
-              .forEachOrdered(Queue::advance);
+          shareIdleConnections();
+          queues.values().forEach(Queue::dialIfNeeded);
           queues.values().removeIf(Queue::isEmpty);
         });
+  }
+
+  /// Gives each idle connection to the queue that has the fewest. On a busy loop all connections
+  /// become idle together. If one queue took them all, the others would dial for each call.
+  private void shareIdleConnections() {
+    var fewestFirst =
+        new PriorityQueue<Queue>(Comparator.comparingInt(queue -> queue.inFlight.size()));
+    fewestFirst.addAll(queues.values());
+    for (Queue queue = fewestFirst.poll(); queue != null; queue = fewestFirst.poll()) {
+      if (queue.sendFirst()) {
+        fewestFirst.add(queue);
+      }
+    }
   }
 
   private final class Queue {
@@ -107,10 +119,13 @@ final class CallQueues {
       return waiting.isEmpty() && inFlight.isEmpty() && dialing.isEmpty();
     }
 
-    void advance() {
-      while (!waiting.isEmpty()
+    boolean sendFirst() {
+      return !waiting.isEmpty()
           && inFlight.size() < MAX_IN_FLIGHT
-          && waiting.getFirst().sendOnIdleConnection()) {}
+          && waiting.getFirst().sendOnIdleConnection();
+    }
+
+    void dialIfNeeded() {
       for (Queued call : waiting.stream().limit(FEW).toList()) {
         if (dialing.size() < FEW
             && inFlight.size() + dialing.size() < target

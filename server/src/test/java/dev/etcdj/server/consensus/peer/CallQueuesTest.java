@@ -1,0 +1,90 @@
+package dev.etcdj.server.consensus.peer;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.netty.channel.embedded.EmbeddedChannel;
+import java.net.URI;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+/// Checks how the queues share idle connections.
+class CallQueuesTest {
+  private static final URI PEER = URI.create("http://127.0.0.1:2380");
+
+  private final EmbeddedChannel channel = new EmbeddedChannel();
+  private final CallQueues queues = new CallQueues(channel.eventLoop());
+  private final Map<String, Integer> sent = new TreeMap<>();
+  private final List<String> dials = new ArrayList<>();
+  private int idleConnections;
+
+  @AfterEach
+  void close() {
+    channel.finishAndReleaseAll();
+  }
+
+  private void add(String path, int calls) {
+    for (int i = 0; i < calls; i++) {
+      queues.add(new Call(new CallQueues.Kind(PEER, path, false)));
+    }
+  }
+
+  private void dispatchWith(int connections) {
+    idleConnections = connections;
+    channel.freezeTime();
+    channel.runPendingTasks();
+  }
+
+  @Test
+  void backlogsGetEqualSharesAndNoneDials() {
+    add("/a", 100);
+    add("/b", 100);
+    dispatchWith(20);
+    assertEquals(Map.of("/a", 10, "/b", 10), sent);
+    assertEquals(List.of(), dials);
+  }
+
+  @Test
+  void backlogsGetWhatShortQueuesLeave() {
+    add("/a", 2);
+    add("/b", 100);
+    add("/c", 1);
+    dispatchWith(20);
+    assertEquals(Map.of("/a", 2, "/b", 17, "/c", 1), sent);
+    assertEquals(List.of(), dials);
+  }
+
+  private final class Call implements CallQueues.Queued {
+    private final CallQueues.Kind kind;
+
+    Call(CallQueues.Kind kind) {
+      this.kind = kind;
+    }
+
+    @Override
+    public CallQueues.Kind kind() {
+      return kind;
+    }
+
+    @Override
+    public boolean sendOnIdleConnection() {
+      if (idleConnections == 0) {
+        return false;
+      }
+      idleConnections--;
+      sent.merge(kind.path(), 1, Integer::sum);
+      queues.sent(this);
+      return true;
+    }
+
+    @Override
+    public CompletableFuture<?> dial() {
+      dials.add(kind.path());
+      return new CompletableFuture<>();
+    }
+  }
+}
