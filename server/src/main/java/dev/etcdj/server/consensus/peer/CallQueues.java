@@ -17,15 +17,18 @@ import java.util.concurrent.TimeUnit;
 /// costs both members a TLS handshake.
 ///
 /// Each path at a URL has a queue of its own, so that no kind of call holds up another. A call
-/// takes the first connection that is idle, even if it is dialing another. A queue dials until it
-/// has [#FEW] connections. A distant peer needs more for the same rate, so a lasting backlog adds
-/// more step by step, up to [#MAX_IN_FLIGHT].
+/// takes the first connection that is idle, even if it is dialing another. A queue dials one
+/// connection at a time until it has [#FEW]. A distant peer needs more for the same rate, so a
+/// lasting backlog adds more step by step, up to [#MAX_IN_FLIGHT].
 ///
 /// The callers bound the waiting calls, and each leaves at its timeout. All methods run on [#loop].
 final class CallQueues {
   static final int FEW = 4;
   static final int MAX_IN_FLIGHT = 256;
   static final long GROWTH_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
+
+  /// A timer that runs later than this shows that the loop is short of CPU time.
+  private static final long LATE_NANOS = TimeUnit.MILLISECONDS.toNanos(25);
 
   /// The calls that share a queue.
   record Kind(URI url, String path, boolean secondQueue) {}
@@ -127,7 +130,7 @@ final class CallQueues {
 
     void dialIfNeeded() {
       for (Queued call : waiting.stream().limit(FEW).toList()) {
-        if (dialing.size() < FEW
+        if (dialing.size() < (target > FEW ? FEW : 1)
             && inFlight.size() + dialing.size() < target
             && dialing.add(call)) {
           var _ = call.dial().whenComplete((_, _) -> dialed(call));
@@ -137,7 +140,8 @@ final class CallQueues {
         target = FEW;
       } else if (!growthScheduled) {
         growthScheduled = true;
-        var _ = loop.schedule(this::grow, GROWTH_NANOS, TimeUnit.NANOSECONDS);
+        long dueNanos = loop.ticker().nanoTime() + GROWTH_NANOS;
+        var _ = loop.schedule(() -> grow(dueNanos), GROWTH_NANOS, TimeUnit.NANOSECONDS);
       }
     }
 
@@ -146,10 +150,10 @@ final class CallQueues {
       dispatch();
     }
 
-    /// Slow handshakes show a lack of CPU time, which more of them would make worse.
-    private void grow() {
+    /// If CPU time limits the rate and distance does not, more handshakes would lower it.
+    private void grow(long dueNanos) {
       growthScheduled = false;
-      if (dialing.isEmpty()) {
+      if (loop.ticker().nanoTime() - dueNanos < LATE_NANOS) {
         target = Math.min(inFlight.size() + Math.max(FEW, inFlight.size() / 2), MAX_IN_FLIGHT);
       }
       dispatch();

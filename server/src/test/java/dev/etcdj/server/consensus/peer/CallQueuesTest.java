@@ -9,10 +9,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/// Checks how the queues share idle connections.
+/// Checks how the queues share idle connections, and when they dial more.
 class CallQueuesTest {
   private static final URI PEER = URI.create("http://127.0.0.1:2380");
 
@@ -56,6 +57,30 @@ class CallQueuesTest {
     dispatchWith(20);
     assertEquals(Map.of("/a", 2, "/b", 17, "/c", 1), sent);
     assertEquals(List.of(), dials);
+  }
+
+  @Test
+  void eachQueueBeginsWithOneDial() {
+    add("/a", 100);
+    add("/b", 100);
+    dispatchWith(0);
+    assertEquals(List.of("/a", "/b"), dials.stream().sorted().toList());
+  }
+
+  @Test
+  void aBacklogAddsConnectionsOnlyWhileTheLoopKeepsUp() {
+    add("/a", 100);
+    dispatchWith(CallQueues.FEW);
+    pass(2 * CallQueues.GROWTH_NANOS);
+    assertEquals(0, dials.size());
+    pass(CallQueues.GROWTH_NANOS);
+    assertEquals(CallQueues.FEW, dials.size());
+  }
+
+  private void pass(long nanos) {
+    channel.advanceTimeBy(nanos, TimeUnit.NANOSECONDS);
+    channel.runScheduledPendingTasks();
+    channel.runPendingTasks();
   }
 
   private final class Call implements CallQueues.Queued {
