@@ -104,9 +104,10 @@ public final class LeaseRenewals {
   }
 
   /// Fails the forwarded requests that still wait for a response from the former leader, so that
-  /// they are retried on the new leader.
+  /// they are retried on the new leader. The queues stay until the term changes: after a partition
+  /// the same leader may return, and they know whether it accepts batches.
   public void leaderChanged() {
-    RemoteQueues former = remote.getAndSet(null);
+    RemoteQueues former = remote.get();
     if (former != null) {
       var _ = timers.after(0, former::abandonCalls);
     }
