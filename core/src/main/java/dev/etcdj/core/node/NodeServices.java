@@ -105,7 +105,11 @@ public final class NodeServices {
     OpenStreams streams = new OpenStreams();
     var _ =
         new LeaderMonitor(
-            node.raft(), machine.timers(), node.config().timing().electionNanos(), streams);
+            node.raft(),
+            machine.proposer()::quorumIsConnected,
+            machine.timers(),
+            node.config().timing().electionNanos(),
+            streams);
     return new Pipeline(
         new Preconditions(machine.membership(), node.raft(), machine.proposer()),
         new Access(options.authenticator(), machine.state()),

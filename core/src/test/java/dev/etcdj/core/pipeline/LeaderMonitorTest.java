@@ -23,10 +23,11 @@ class LeaderMonitorTest {
   private final OpenStreams streams = new OpenStreams();
   private final RecordingCall<RangeRequest> stream =
       new RecordingCall<>(this, RangeRequest.getDefaultInstance(), new ArrayList<>());
+  private boolean quorumIsConnected = true;
 
   @BeforeEach
   void watch() {
-    var _ = new LeaderMonitor(raft, timers, ELECTION_NANOS, streams);
+    var _ = new LeaderMonitor(raft, () -> quorumIsConnected, timers, ELECTION_NANOS, streams);
   }
 
   private void look() {
@@ -59,6 +60,22 @@ class LeaderMonitorTest {
     raft.follow(7, 3);
     look();
     raft.follow(0, 4);
+    look();
+    look();
+    assertEquals(List.of(), stream.errors);
+    look();
+    assertEquals(NO_LEADER, stream.errors);
+  }
+
+  @Test
+  void streamsOutlastAStalledDiskUntilTheMemberIsCutOffToo() {
+    streams.add(stream, true, true);
+    raft.follow(0, 2);
+    raft.syncStallNanos = ELECTION_NANOS;
+    for (int i = 0; i < 10; i++) {
+      look();
+    }
+    quorumIsConnected = false;
     look();
     look();
     assertEquals(List.of(), stream.errors);

@@ -220,6 +220,11 @@ public final class Proposer {
     return history.knewLeaderWithin(limits.electionTimeoutNanos());
   }
 
+  /// Returns whether this member and the voters that are connected to it form a quorum.
+  public boolean quorumIsConnected() {
+    return connectedQuorumSince(nanoClock.getAsLong());
+  }
+
   private RpcError timeoutError(long startNanos) {
     if (history.leaderlessSince(startNanos)) {
       return RpcError.CONTEXT_DEADLINE_EXCEEDED;
