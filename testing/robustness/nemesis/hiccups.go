@@ -21,7 +21,9 @@ import (
 
 const (
 	// The clients go on after the hiccups until all are served normally, within these bounds.
-	shortestAftermath, longestAftermath = 6 * time.Second, 30 * time.Second
+	// The longer one outlasts a restart on a busy machine. Until its member is back, a client cannot
+	// learn that it has lost a watch, so a slow restart would look cheaper than a fast one.
+	shortestAftermath, longestAftermath = 6 * time.Second, 2 * time.Minute
 	// mostPrinted limits the findings in a verdict. The log has all.
 	mostPrinted = 12
 	mixedName   = "mixed"
