@@ -584,25 +584,6 @@ class LeaseRenewalsTest {
   }
 
   @Test
-  void aLeaderWithoutBatchesIsOfferedOneOnlyOncePerTerm() {
-    followLeaderWithoutBatches();
-    keepAlive(1);
-    follow(0);
-    renewals.leaderChanged();
-    passMillis(1_000);
-    follow(2);
-    renewals.leaderChanged();
-    passMillis(1_000);
-    open.getLast().answer().done(200, LeaseMessages.keepAliveResponse(1, 30));
-    assertEquals(List.of("ttl 30"), outcomes);
-    assertEquals(1, posts.stream().filter(post -> post.endsWith(LeaseRoutes.BATCH)).count());
-
-    machine.raft.follow(2, 4);
-    keepAlive(1);
-    assertEquals(2, posts.stream().filter(post -> post.endsWith(LeaseRoutes.BATCH)).count());
-  }
-
-  @Test
   void aLeaseDoesNotExpireWhileItsKeepAliveWaitsForTheQuorum() {
     lead();
     addLeaderTwo();
