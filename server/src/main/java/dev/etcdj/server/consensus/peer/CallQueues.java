@@ -12,6 +12,7 @@ import java.util.SequencedSet;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
 
 /// Makes a burst of calls share a few connections. Each call in flight takes one, and a new one
 /// costs both members a TLS handshake.
@@ -47,11 +48,13 @@ final class CallQueues {
   }
 
   final EventLoop loop;
+  private final LongSupplier nanoClock;
   private final Map<Kind, Queue> queues = new HashMap<>();
   private boolean dispatchDue;
 
-  CallQueues(EventLoop loop) {
+  CallQueues(EventLoop loop, LongSupplier nanoClock) {
     this.loop = loop;
+    this.nanoClock = nanoClock;
   }
 
   /// Queues a call. [#remove] must follow when it has ended.
@@ -140,7 +143,7 @@ final class CallQueues {
         target = FEW;
       } else if (!growthScheduled) {
         growthScheduled = true;
-        long dueNanos = loop.ticker().nanoTime() + GROWTH_NANOS;
+        long dueNanos = nanoClock.getAsLong() + GROWTH_NANOS;
         var _ = loop.schedule(() -> grow(dueNanos), GROWTH_NANOS, TimeUnit.NANOSECONDS);
       }
     }
@@ -153,7 +156,7 @@ final class CallQueues {
     /// If CPU time limits the rate and distance does not, more handshakes would lower it.
     private void grow(long dueNanos) {
       growthScheduled = false;
-      if (loop.ticker().nanoTime() - dueNanos < LATE_NANOS) {
+      if (nanoClock.getAsLong() - dueNanos < LATE_NANOS) {
         target = Math.min(inFlight.size() + Math.max(FEW, inFlight.size() / 2), MAX_IN_FLIGHT);
       }
       dispatch();

@@ -43,7 +43,13 @@ public final class PeerClient {
   }
 
   PeerClient(Dialer dialer, IdleConnections idle) {
-    this(dialer, new UrlOrder(), new CallQueues(dialer.nextLoop()), idle, false, false);
+    this(
+        dialer,
+        new UrlOrder(),
+        new CallQueues(dialer.nextLoop(), System::nanoTime),
+        idle,
+        false,
+        false);
   }
 
   private PeerClient(

@@ -18,7 +18,8 @@ class CallQueuesTest {
   private static final URI PEER = URI.create("http://127.0.0.1:2380");
 
   private final EmbeddedChannel channel = new EmbeddedChannel();
-  private final CallQueues queues = new CallQueues(channel.eventLoop());
+  private final CallQueues queues =
+      new CallQueues(channel.eventLoop(), channel.eventLoop().ticker()::nanoTime);
   private final Map<String, Integer> sent = new TreeMap<>();
   private final List<String> dials = new ArrayList<>();
   private int idleConnections;
