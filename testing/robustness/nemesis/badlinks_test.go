@@ -32,3 +32,18 @@ func TestOnlyResetsWithTheLongestDelayStallALeader(t *testing.T) {
 		}
 	}
 }
+
+func TestAStreamMayBeMissingOnlyUntilItsReadTimeoutAfterAReset(t *testing.T) {
+	var links badLinks
+	start := time.Now()
+	links.add(delayBy(longestLatency, time.Minute), start)
+	if links.mayLackStream(start) {
+		t.Error("a stream may be missing without a reset")
+	}
+	links.add(fault{kind: kindNamed(peerReset), lasts: 8 * time.Second}, start)
+	for at, want := range map[time.Duration]bool{0: true, 12 * time.Second: true, 13 * time.Second: false} {
+		if got := links.mayLackStream(start.Add(at)); got != want {
+			t.Errorf("after %v, a stream may be missing: %v, want %v", at, got, want)
+		}
+	}
+}

@@ -58,6 +58,9 @@ func (n *nemesis) partitionOneWay(f fault, members []*member) (bool, error) {
 	if only != "" && (inbound || oneLink) {
 		defer n.impair(members[0], &kind{name: oneWay, harm: service.BlocksWatches}, "lost responses to the leader")()
 	}
+	if only != "" && inbound && !oneLink {
+		n.allowLeaderWithoutAppends(members[0], f)
+	}
 	var rules []string
 	for _, peer := range peers {
 		from, to := members[0].address, peer
