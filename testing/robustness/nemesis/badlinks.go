@@ -72,7 +72,7 @@ func (n *nemesis) allowLeaderWithoutAppends(m *member, f fault) {
 		members := n.cluster.members
 		afterReset := slices.ContainsFunc(members, func(other *member) bool { return other.badLinks.mayLackStream(start) })
 		if afterReset && n.cluster.leader() == slices.Index(members, m) {
-			n.logf("%s leads without a stream for appends; waits do not count", m.name)
+			n.logf("%s still leads after a reset, and no peer can dial it; waits do not count", m.name)
 			time.AfterFunc(f.lasts-time.Since(start), prober.Impair(m.name, "lost appends of the leader", service.BlocksCluster))
 		}
 	})
