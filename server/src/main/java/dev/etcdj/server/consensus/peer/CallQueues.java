@@ -28,6 +28,10 @@ final class CallQueues {
   static final int MAX_IN_FLIGHT = 256;
   static final long GROWTH_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
+  /// A dial that takes this long no longer holds up the next one. A proxy may accept a connection
+  /// and never forward it, and such a TLS handshake fails only after 10 s.
+  private static final long HUNG_DIAL_NANOS = TimeUnit.SECONDS.toNanos(1);
+
   /// A timer that runs later than this shows that the loop is short of CPU time.
   private static final long LATE_NANOS = TimeUnit.MILLISECONDS.toNanos(25);
 
@@ -113,8 +117,8 @@ final class CallQueues {
     final SequencedSet<Queued> waiting = new LinkedHashSet<>();
     final Set<Queued> inFlight = new HashSet<>();
 
-    /// The calls that have begun a dial which is not over.
-    private final Set<Queued> dialing = new HashSet<>();
+    /// The calls whose dial is neither over nor hung, and when each began it.
+    private final Map<Queued, Long> dialing = new HashMap<>();
 
     /// The queue dials while it has fewer connections than this.
     private int target = FEW;
@@ -132,11 +136,12 @@ final class CallQueues {
     }
 
     void dialIfNeeded() {
+      long now = nanoClock.getAsLong();
       for (Queued call : waiting.stream().limit(FEW).toList()) {
         if (dialing.size() < (target > FEW ? FEW : 1)
             && inFlight.size() + dialing.size() < target
-            && dialing.add(call)) {
-          var _ = call.dial().whenComplete((_, _) -> dialed(call));
+            && dialing.putIfAbsent(call, now) == null) {
+          var _ = call.dial().whenComplete((_, _) -> dialed(call, now));
         }
       }
       if (waiting.isEmpty()) {
@@ -148,15 +153,17 @@ final class CallQueues {
       }
     }
 
-    private void dialed(Queued call) {
-      dialing.remove(call);
+    private void dialed(Queued call, long beganNanos) {
+      dialing.remove(call, beganNanos);
       dispatch();
     }
 
     /// If CPU time limits the rate and distance does not, more handshakes would lower it.
     private void grow(long dueNanos) {
       growthScheduled = false;
-      if (nanoClock.getAsLong() - dueNanos < LATE_NANOS) {
+      long now = nanoClock.getAsLong();
+      if (now - dueNanos < LATE_NANOS) {
+        dialing.values().removeIf(began -> now - began >= HUNG_DIAL_NANOS);
         target = Math.min(inFlight.size() + Math.max(FEW, inFlight.size() / 2), MAX_IN_FLIGHT);
       }
       dispatch();

@@ -22,6 +22,7 @@ class CallQueuesTest {
       new CallQueues(channel.eventLoop(), channel.eventLoop().ticker()::nanoTime);
   private final Map<String, Integer> sent = new TreeMap<>();
   private final List<String> dials = new ArrayList<>();
+  private final List<CompletableFuture<?>> handshakes = new ArrayList<>();
   private int idleConnections;
 
   @AfterEach
@@ -78,6 +79,54 @@ class CallQueuesTest {
     assertEquals(CallQueues.FEW, dials.size());
   }
 
+  @Test
+  void aDialThatHangsIsFollowedByOneMoreEachSecond() {
+    add("/a", 100);
+    dispatchWith(0);
+    for (int expected = 1; expected <= 2 * CallQueues.FEW; expected++) {
+      passSteps(3);
+      assertEquals(expected, dials.size());
+      passSteps(1);
+      assertEquals(expected + 1, dials.size());
+    }
+  }
+
+  @Test
+  void aBacklogReplacesAllOfItsDialsThatHang() {
+    add("/a", 100);
+    dispatchWith(CallQueues.FEW);
+    passSteps(4);
+    assertEquals(CallQueues.FEW, dials.size());
+    passSteps(1);
+    assertEquals(2 * CallQueues.FEW, dials.size());
+  }
+
+  @Test
+  void theEndOfAReplacedDialStartsNoOther() {
+    add("/a", 1);
+    dispatchWith(0);
+    passSteps(4);
+    handshakes.getFirst().complete(null);
+    channel.runPendingTasks();
+    assertEquals(2, dials.size());
+  }
+
+  @Test
+  void aLoopThatIsShortOfCpuTimeWaitsForItsDial() {
+    add("/a", 100);
+    dispatchWith(0);
+    for (int i = 0; i < 10; i++) {
+      pass(2 * CallQueues.GROWTH_NANOS);
+    }
+    assertEquals(1, dials.size());
+  }
+
+  private void passSteps(int steps) {
+    for (int i = 0; i < steps; i++) {
+      pass(CallQueues.GROWTH_NANOS);
+    }
+  }
+
   private void pass(long nanos) {
     channel.advanceTimeBy(nanos, TimeUnit.NANOSECONDS);
     channel.runScheduledPendingTasks();
@@ -110,7 +159,8 @@ class CallQueuesTest {
     @Override
     public CompletableFuture<?> dial() {
       dials.add(kind.path());
-      return new CompletableFuture<>();
+      handshakes.add(new CompletableFuture<>());
+      return handshakes.getLast();
     }
   }
 }
