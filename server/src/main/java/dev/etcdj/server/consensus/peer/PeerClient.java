@@ -224,7 +224,7 @@ public final class PeerClient {
 
     @Override
     public CompletableFuture<?> dial() {
-      return dial(urls, () -> !started && !expired.isDone());
+      return dial(urls, () -> !started && !result.isDone());
     }
 
     private void expire() {

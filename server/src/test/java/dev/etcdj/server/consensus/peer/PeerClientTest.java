@@ -1,10 +1,12 @@
 package dev.etcdj.server.consensus.peer;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.etcdj.server.config.TlsConfig;
 import dev.etcdj.server.transport.http.ConnectionCounts;
 import dev.etcdj.server.transport.http.ConnectionLimit;
 import dev.etcdj.server.transport.http.HttpReply;
@@ -14,10 +16,14 @@ import dev.etcdj.server.transport.http.ListenPoint;
 import dev.etcdj.server.transport.http.Listener;
 import dev.etcdj.server.transport.http.Route;
 import dev.etcdj.server.transport.http.Router;
+import dev.etcdj.server.transport.tls.Tls;
+import dev.etcdj.testkit.BlackHole;
 import io.netty.channel.Channel;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.URI;
+import java.time.InstantSource;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -139,6 +145,26 @@ class PeerClientTest {
     release.complete(HttpReply.empty(200));
     assertServed(single);
     assertServed(backlog);
+  }
+
+  /// The first dial times out at an address that drops packets. The second waits in its lookup.
+  @Test
+  void aCallThatHasFailedIsNotSentByItsSecondDial() throws Exception {
+    int port = ((InetSocketAddress) server.address()).getPort();
+    var lookups = new AtomicInteger();
+    var later = new CompletableFuture<String>();
+    NameLookups.Resolver resolver =
+        _ -> InetAddress.getAllByName(lookups.getAndIncrement() == 0 ? "127.0.0.2" : later.join());
+    Tls tls = new Tls(Tls.Kind.PEER, TlsConfig.NONE, InstantSource.system());
+    Dialer dialer = new Dialer(caller.loops, tls, PeerTimeouts.connecting(1_500), null, resolver);
+    try (var _ = new BlackHole("127.0.0.2", port)) {
+      URI url = URI.create("http://peer.test:" + port);
+      var failed = new PeerClient(dialer).call(url, "POST", "/held", new byte[0], "", 0, 0);
+      assertThrows(ExecutionException.class, failed::get);
+
+      later.complete("127.0.0.1");
+      assertFalse(held.tryAcquire(500, TimeUnit.MILLISECONDS), "the failed call was sent");
+    }
   }
 
   @Test
