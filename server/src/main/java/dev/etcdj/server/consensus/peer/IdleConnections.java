@@ -29,9 +29,11 @@ final class IdleConnections {
 
   private final long probeAfterNanos;
 
-  /// Each connection has the timer of its next probe. The connection of the latest call is last,
-  /// and is taken first, so that a surplus expires.
-  private final Map<URI, SequencedMap<ClientConnection, Future<?>>> byUrl = new HashMap<>();
+  /// The timer of a connection's next probe, and the number of probes since its last call.
+  private record Idle(Future<?> timer, int probes) {}
+
+  /// The connection of the latest call is last, and is taken first, so that a surplus expires.
+  private final Map<URI, SequencedMap<ClientConnection, Idle>> byUrl = new HashMap<>();
 
   IdleConnections(long probeAfterNanos) {
     this.probeAfterNanos = probeAfterNanos;
@@ -61,7 +63,8 @@ final class IdleConnections {
     }
     byUrl.put(url, all);
     Future<?> timer = connection.after(probeAfterNanos, () -> probe(url, connection, probes));
-    var _ = probes == 0 ? all.putLast(connection, timer) : all.putFirst(connection, timer);
+    Idle idle = new Idle(timer, probes);
+    var _ = probes == 0 ? all.putLast(connection, idle) : all.putFirst(connection, idle);
   }
 
   /// Does nothing if the connection is not idle.
@@ -70,12 +73,21 @@ final class IdleConnections {
     if (all == null) {
       return;
     }
-    Future<?> timer = all.remove(connection);
-    if (timer != null) {
-      timer.cancel(false);
+    Idle idle = all.remove(connection);
+    if (idle != null) {
+      idle.timer().cancel(false);
     }
     if (all.isEmpty()) {
       byUrl.remove(url);
+    }
+  }
+
+  /// Withholds each idle connection to `url` until it has answered a probe. If one connection got
+  /// no response, a firewall or a proxy may have dropped them all, and each would cost a timeout.
+  void probeAll(URI url) {
+    var all = byUrl.get(url);
+    if (all != null) {
+      Map.copyOf(all).forEach((connection, idle) -> probe(url, connection, idle.probes()));
     }
   }
 

@@ -314,6 +314,7 @@ public final class PeerClient {
           () -> {
             if (!sent.isDone()) {
               order.failed(url);
+              idle.probeAll(url);
               // The peer gets the whole timeout. Otherwise a backlog would close every connection.
               var closing = connection.after(waitedNanos, connection::close);
               sent.whenComplete((_, _) -> closing.cancel(false));

@@ -19,6 +19,9 @@ import dev.etcdj.server.transport.http.Router;
 import dev.etcdj.server.transport.tls.Tls;
 import dev.etcdj.testkit.BlackHole;
 import io.netty.channel.Channel;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.netty.util.ReferenceCountUtil;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -165,6 +168,33 @@ class PeerClientTest {
       later.complete("127.0.0.1");
       assertFalse(held.tryAcquire(500, TimeUnit.MILLISECONDS), "the failed call was sent");
     }
+  }
+
+  @Test
+  void idleConnectionsThatWereDroppedSilentlyCostOnlyOneTimeout() throws Exception {
+    var noRegularProbes = new IdleConnections(TimeUnit.HOURS.toNanos(1));
+    client = new PeerClient(caller.transport.context().dialer(), noRegularProbes);
+    var calls = burst("/held", CallQueues.FEW);
+    held.acquire(CallQueues.FEW);
+    release.complete(HttpReply.empty(200));
+    assertServed(calls);
+    accepted.forEach(PeerClientTest::dropRequestsOf);
+
+    var first = assertThrows(ExecutionException.class, post("/quick", 300)::get);
+    assertInstanceOf(TimeoutException.class, first.getCause());
+    assertEquals(200, post("/quick", 20_000).get().status());
+  }
+
+  private static void dropRequestsOf(Channel channel) {
+    channel
+        .pipeline()
+        .addFirst(
+            new ChannelInboundHandlerAdapter() {
+              @Override
+              public void channelRead(ChannelHandlerContext ctx, Object message) {
+                ReferenceCountUtil.release(message);
+              }
+            });
   }
 
   @Test
