@@ -28,6 +28,10 @@ final class CallQueues {
   static final int MAX_IN_FLIGHT = 256;
   static final long GROWTH_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
+  /// A second queue gets an idle connection only when the other waiting queues use this many more.
+  /// After a partition, connections are scarce, and its backlog would take half of them.
+  static final int HEAD_START = 16;
+
   /// A dial that takes this long no longer holds up the next one. A proxy may accept a connection
   /// and never forward it, and such a TLS handshake fails only after 10 s.
   private static final long HUNG_DIAL_NANOS = TimeUnit.SECONDS.toNanos(1);
@@ -63,7 +67,7 @@ final class CallQueues {
 
   /// Queues a call. [#remove] must follow when it has ended.
   void add(Queued call) {
-    queues.computeIfAbsent(call.kind(), _ -> new Queue()).waiting.add(call);
+    queues.computeIfAbsent(call.kind(), Queue::new).waiting.add(call);
     dispatch();
   }
 
@@ -104,7 +108,9 @@ final class CallQueues {
   /// become idle together. If one queue took them all, the others would dial for each call.
   private void shareIdleConnections() {
     var fewestFirst =
-        new PriorityQueue<Queue>(Comparator.comparingInt(queue -> queue.inFlight.size()));
+        new PriorityQueue<Queue>(
+            Comparator.comparingInt(
+                queue -> queue.inFlight.size() + (queue.kind.secondQueue() ? HEAD_START : 0)));
     fewestFirst.addAll(queues.values());
     for (Queue queue = fewestFirst.poll(); queue != null; queue = fewestFirst.poll()) {
       if (queue.sendFirst()) {
@@ -114,6 +120,7 @@ final class CallQueues {
   }
 
   private final class Queue {
+    final Kind kind;
     final SequencedSet<Queued> waiting = new LinkedHashSet<>();
     final Set<Queued> inFlight = new HashSet<>();
 
@@ -124,6 +131,10 @@ final class CallQueues {
     private int target = FEW;
 
     private boolean growthScheduled;
+
+    Queue(Kind kind) {
+      this.kind = kind;
+    }
 
     boolean isEmpty() {
       return waiting.isEmpty() && inFlight.isEmpty() && dialing.isEmpty();

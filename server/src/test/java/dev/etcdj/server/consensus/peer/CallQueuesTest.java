@@ -31,8 +31,12 @@ class CallQueuesTest {
   }
 
   private void add(String path, int calls) {
+    add(path, false, calls);
+  }
+
+  private void add(String path, boolean secondQueue, int calls) {
     for (int i = 0; i < calls; i++) {
-      queues.add(new Call(new CallQueues.Kind(PEER, path, false)));
+      queues.add(new Call(new CallQueues.Kind(PEER, path, secondQueue)));
     }
   }
 
@@ -59,6 +63,31 @@ class CallQueuesTest {
     dispatchWith(20);
     assertEquals(Map.of("/a", 2, "/b", 17, "/c", 1), sent);
     assertEquals(List.of(), dials);
+  }
+
+  @Test
+  void aSecondQueueGetsNoneOfAFewConnections() {
+    add("/second", true, 100);
+    add("/first", 100);
+    dispatchWith(10);
+    assertEquals(Map.of("/first", 10), sent);
+    assertEquals(List.of("/second"), dials);
+  }
+
+  @Test
+  void aSecondQueueSharesTheConnectionsBeyondTheHeadStart() {
+    add("/second", true, 100);
+    add("/first", 100);
+    dispatchWith(CallQueues.HEAD_START + 20);
+    assertEquals(Map.of("/first", CallQueues.HEAD_START + 10, "/second", 10), sent);
+  }
+
+  @Test
+  void aSecondQueueGetsWhatShortQueuesLeave() {
+    add("/second", true, 100);
+    add("/first", 2);
+    dispatchWith(10);
+    assertEquals(Map.of("/first", 2, "/second", 8), sent);
   }
 
   @Test
