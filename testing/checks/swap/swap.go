@@ -160,6 +160,12 @@ func (r *run) setUp(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	// A leader drops proposals while it transfers leadership, and an API server exits if it loses one during its start.
+	if r.apiServer != nil {
+		if err := r.apiServer.check(); err != nil {
+			return err
+		}
+	}
 	return r.checkState(voters[0])
 }
 
