@@ -104,8 +104,15 @@ class RollingReplacementTest {
     MemberRemoveRequest removal =
         MemberRemoveRequest.newBuilder().setID(old.server().memberId()).build();
     // A member can be asked to remove itself.
-    var left = change(() -> cluster(0).memberRemove(removal));
-    assertEquals(3, left.getMembersCount());
+    try {
+      assertEquals(3, change(() -> cluster(0).memberRemove(removal)).getMembersCount());
+    } catch (StatusRuntimeException e) {
+      // Its peers may close their streams before it learns of the commit. On etcd the call then
+      // fails too, although the member is removed.
+      assertEquals(RpcError.TIMEOUT.text(), e.getStatus().getDescription());
+      var list = MemberListRequest.newBuilder().setLinearizable(true).build();
+      assertEquals(3, cluster(1).memberList(list).getMembersCount());
+    }
     members.remove(old);
     removed.add(old.server().memberId());
     Throwable end = old.server().failure().get(20, TimeUnit.SECONDS);
