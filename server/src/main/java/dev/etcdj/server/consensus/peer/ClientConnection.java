@@ -42,6 +42,9 @@ final class ClientConnection extends ChannelInboundHandlerAdapter {
   private @Nullable HttpResponse head;
   private byte[] body = new byte[0];
 
+  /// Whether a single keepalive has opened or used it. Event loop only.
+  boolean servesKeepalives;
+
   /// @param forget called when the connection has closed
   ClientConnection(Consumer<ClientConnection> forget) {
     this.forget = forget;

@@ -18,6 +18,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// A peer closes a connection that is silent for 5 s (LIM-44), and keepalives come in waves that
 /// are further apart. So an idle connection is probed, for about a minute after its last call.
+/// Only single keepalives need more than [#MAX_PROBED] such connections.
 ///
 /// All methods run on the event loop of the connections.
 final class IdleConnections {
@@ -25,11 +26,19 @@ final class IdleConnections {
   static final long PROBE_AFTER_NANOS = TimeUnit.MILLISECONDS.toNanos(4_500);
 
   static final int MAX_PROBES = 13;
+
+  /// While this many connections to a URL are idle, a further one is a surplus. A peer port of
+  /// etcd-j takes 256 from all members together, so one member must not hold them after a burst.
+  static final int MAX_PROBED = 16;
+
+  /// A surplus connection closes if no call takes it for this long.
+  static final long SURPLUS_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
+
   private static final int MAX_PROBE_RESPONSE_BYTES = 4096;
 
   private final long probeAfterNanos;
 
-  /// The timer of a connection's next probe, and the number of probes since its last call.
+  /// The timer that probes or closes a connection, and the number of probes since its last call.
   private record Idle(Future<?> timer, int probes) {}
 
   /// The connection of the latest call is last, and is taken first, so that a surplus expires.
@@ -62,7 +71,10 @@ final class IdleConnections {
       return;
     }
     byUrl.put(url, all);
-    Future<?> timer = connection.after(probeAfterNanos, () -> probe(url, connection, probes));
+    Future<?> timer =
+        all.size() >= MAX_PROBED && !connection.servesKeepalives
+            ? connection.after(SURPLUS_NANOS, connection::close)
+            : connection.after(probeAfterNanos, () -> probe(url, connection, probes));
     Idle idle = new Idle(timer, probes);
     var _ = probes == 0 ? all.putLast(connection, idle) : all.putFirst(connection, idle);
   }

@@ -30,6 +30,9 @@ import org.jspecify.annotations.Nullable;
 /// Calls wait in [CallQueues] for their turn, and [IdleConnections] keeps the connections between
 /// them.
 public final class PeerClient {
+  /// A leader that takes no batches, such as etcd, gets one request here for each keepalive.
+  private static final String SINGLE_KEEPALIVE_PATH = "/leases";
+
   private final Dialer dialer;
   private final UrlOrder order;
   private final CallQueues queues;
@@ -288,6 +291,7 @@ public final class PeerClient {
     }
 
     private void keep(URI url, ClientConnection connection) {
+      connection.servesKeepalives |= path.equals(SINGLE_KEEPALIVE_PATH);
       idle.add(url, connection);
       queues.dispatch();
     }

@@ -58,15 +58,15 @@ class PeerClientTest {
     Router router = new Router();
     CompletableFuture<HttpReply> atOnce = CompletableFuture.completedFuture(HttpReply.empty(200));
     router.add("POST", "/quick", new Route.Buffered(0, _ -> atOnce));
-    router.add(
-        "POST",
-        "/held",
+    Route holding =
         new Route.Buffered(
             0,
             _ -> {
               held.release();
               return release.copy();
-            }));
+            });
+    router.add("POST", "/held", holding);
+    router.add("POST", "/leases", holding);
     router.add(
         "GET",
         "/raft/probing",
@@ -134,6 +134,39 @@ class PeerClientTest {
     assertEquals(CallQueues.MAX_IN_FLIGHT + 1, accepted.size());
   }
 
+  /// A peer port of etcd-j takes 256 connections from all members together.
+  @Test
+  void theSurplusConnectionsOfABurstCloseWithoutAProbe() throws Exception {
+    int surplus = 4;
+    openConnections("/held", IdleConnections.MAX_PROBED + surplus);
+    assertTrue(closures().tryAcquire(surplus, 20, TimeUnit.SECONDS), "the surplus is still open");
+    assertEquals(IdleConnections.MAX_PROBED, accepted.stream().filter(Channel::isOpen).count());
+  }
+
+  @Test
+  void theConnectionsOfSingleKeepalivesAreAllKeptForTheNextWave() throws Exception {
+    openConnections("/leases", IdleConnections.MAX_PROBED + 4);
+    assertServed(burst("/quick", 1));
+    assertFalse(closures().tryAcquire(2 * IdleConnections.SURPLUS_NANOS, TimeUnit.NANOSECONDS));
+  }
+
+  /// Leaves that many connections idle. They get no regular probes.
+  private void openConnections(String path, int count) throws InterruptedException {
+    var noRegularProbes = new IdleConnections(TimeUnit.HOURS.toNanos(1));
+    client = new PeerClient(caller.transport.context().dialer(), noRegularProbes);
+    var calls = burst(path, count);
+    held.acquire(count);
+    release.complete(HttpReply.empty(200));
+    assertServed(calls);
+  }
+
+  /// Returns a semaphore that gets a permit for each accepted connection that closes.
+  private Semaphore closures() {
+    Semaphore closed = new Semaphore(0);
+    accepted.forEach(channel -> channel.closeFuture().addListener(_ -> closed.release()));
+    return closed;
+  }
+
   @Test
   void aBacklogInTheSecondQueueHoldsUpNoCallOfTheSamePath() throws Exception {
     PeerClient first = client;
@@ -172,12 +205,7 @@ class PeerClientTest {
 
   @Test
   void idleConnectionsThatWereDroppedSilentlyCostOnlyOneTimeout() throws Exception {
-    var noRegularProbes = new IdleConnections(TimeUnit.HOURS.toNanos(1));
-    client = new PeerClient(caller.transport.context().dialer(), noRegularProbes);
-    var calls = burst("/held", CallQueues.FEW);
-    held.acquire(CallQueues.FEW);
-    release.complete(HttpReply.empty(200));
-    assertServed(calls);
+    openConnections("/held", CallQueues.FEW);
     accepted.forEach(PeerClientTest::dropRequestsOf);
 
     var first = assertThrows(ExecutionException.class, post("/quick", 300)::get);
