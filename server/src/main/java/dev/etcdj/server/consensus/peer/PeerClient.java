@@ -216,11 +216,16 @@ public final class PeerClient {
 
     @Override
     public boolean sendOnIdleConnection() {
-      // The first URL may have failed while this call was waiting.
-      URI best = order.sort(urls).getFirst();
-      ClientConnection kept = idle.take(best);
+      // The first URL may have failed while this call was waiting. If it keeps its Raft stream but
+      // takes no new connections, it stays first, and the dials end at another URL.
+      return sendOnIdleConnection(order.sort(urls).getFirst())
+          || sendOnIdleConnection(order.leastRecentlyFailed(urls));
+    }
+
+    private boolean sendOnIdleConnection(URI url) {
+      ClientConnection kept = idle.take(url);
       if (kept != null) {
-        send(kept, true, best, urls);
+        send(kept, true, url, urls);
       }
       return kept != null;
     }

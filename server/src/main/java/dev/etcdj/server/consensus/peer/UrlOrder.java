@@ -2,6 +2,7 @@ package dev.etcdj.server.consensus.peer;
 
 import java.net.URI;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 
@@ -25,6 +26,11 @@ final class UrlOrder {
     }
     Comparator<URI> streamsFirst = Comparator.comparing(url -> !streams.contains(url));
     return urls.stream().sorted(streamsFirst.thenComparingInt(failed::indexOf)).toList();
+  }
+
+  /// Returns the first of `urls` that has not failed, or else the one with the oldest failure.
+  synchronized URI leastRecentlyFailed(List<URI> urls) {
+    return Collections.min(urls, Comparator.comparingInt(failed::indexOf));
   }
 
   synchronized void failed(URI url) {

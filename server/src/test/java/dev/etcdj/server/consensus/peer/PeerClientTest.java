@@ -203,6 +203,19 @@ class PeerClientTest {
     }
   }
 
+  /// The first URL has a Raft stream, but refuses new connections.
+  @Test
+  void callsShareAConnectionToTheUrlThatCanBeDialed() throws Exception {
+    int port = ((InetSocketAddress) server.address()).getPort();
+    List<String> urls = List.of("http://127.0.0.2:" + port, "http://127.0.0.1:" + port);
+    client.order().streamOpened(URI.create(urls.getFirst()));
+    for (int i = 0; i < 5; i++) {
+      var call = client.call(urls, "POST", "/quick", new byte[0], _ -> {}, 0, 0);
+      assertEquals(200, call.get().status());
+    }
+    assertEquals(1, accepted.size());
+  }
+
   @Test
   void idleConnectionsThatWereDroppedSilentlyCostOnlyOneTimeout() throws Exception {
     openConnections("/held", CallQueues.FEW);
