@@ -32,8 +32,8 @@ final class CallQueues {
   /// After a partition, connections are scarce, and its backlog would take half of them.
   static final int HEAD_START = 16;
 
-  /// A dial that takes this long no longer holds up the next one. A proxy may accept a connection
-  /// and never forward it, and such a TLS handshake fails only after 10 s.
+  /// A dial that takes this long no longer holds up that of another call. A proxy may accept a
+  /// connection and never forward it, and such a TLS handshake fails only after 10 s.
   private static final long HUNG_DIAL_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   /// A timer that runs later than this shows that the loop is short of CPU time.
@@ -67,7 +67,9 @@ final class CallQueues {
 
   /// Queues a call. [#remove] must follow when it has ended.
   void add(Queued call) {
-    queues.computeIfAbsent(call.kind(), Queue::new).waiting.add(call);
+    Queue queue = queues.computeIfAbsent(call.kind(), Queue::new);
+    queue.waiting.add(call);
+    queue.undialed.add(call);
     dispatch();
   }
 
@@ -75,6 +77,7 @@ final class CallQueues {
   void sent(Queued call) {
     Queue queue = queues.get(call.kind());
     if (queue != null && queue.waiting.remove(call)) {
+      queue.undialed.remove(call);
       queue.inFlight.add(call);
     }
   }
@@ -83,6 +86,7 @@ final class CallQueues {
     Queue queue = queues.get(call.kind());
     if (queue != null) {
       queue.waiting.remove(call);
+      queue.undialed.remove(call);
       queue.inFlight.remove(call);
     }
     dispatch();
@@ -127,6 +131,10 @@ final class CallQueues {
     /// The calls whose dial is neither over nor hung, and when each began it.
     private final Map<Queued, Long> dialing = new HashMap<>();
 
+    /// The waiting calls that have not dialed. Each dials only once, because on a thin link further
+    /// handshakes would slow the first.
+    final SequencedSet<Queued> undialed = new LinkedHashSet<>();
+
     /// The queue dials while it has fewer connections than this.
     private int target = FEW;
 
@@ -147,13 +155,11 @@ final class CallQueues {
     }
 
     void dialIfNeeded() {
-      long now = nanoClock.getAsLong();
-      for (Queued call : waiting.stream().limit(FEW).toList()) {
-        if (dialing.size() < (target > FEW ? FEW : 1)
-            && inFlight.size() + dialing.size() < target
-            && dialing.putIfAbsent(call, now) == null) {
-          var _ = call.dial().whenComplete((_, _) -> dialed(call, now));
-        }
+      // A dial may fail at once. The bound lets the loop do other work before the next ones.
+      for (int dials = 0; dials < FEW && mayDial(); dials++) {
+        Queued call = undialed.removeFirst();
+        dialing.put(call, nanoClock.getAsLong());
+        var _ = call.dial().whenComplete((_, _) -> dialed(call));
       }
       if (waiting.isEmpty()) {
         target = FEW;
@@ -164,8 +170,14 @@ final class CallQueues {
       }
     }
 
-    private void dialed(Queued call, long beganNanos) {
-      dialing.remove(call, beganNanos);
+    private boolean mayDial() {
+      return !undialed.isEmpty()
+          && dialing.size() < (target > FEW ? FEW : 1)
+          && inFlight.size() + dialing.size() < target;
+    }
+
+    private void dialed(Queued call) {
+      dialing.remove(call);
       dispatch();
     }
 

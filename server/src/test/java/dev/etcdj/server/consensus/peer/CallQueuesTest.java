@@ -131,8 +131,16 @@ class CallQueuesTest {
   }
 
   @Test
+  void aCallDialsOnlyOnceHoweverSlowItsHandshakeIs() {
+    add("/a", 2);
+    dispatchWith(0);
+    passSteps(40);
+    assertEquals(2, dials.size());
+  }
+
+  @Test
   void theEndOfAReplacedDialStartsNoOther() {
-    add("/a", 1);
+    add("/a", 100);
     dispatchWith(0);
     passSteps(4);
     handshakes.getFirst().complete(null);

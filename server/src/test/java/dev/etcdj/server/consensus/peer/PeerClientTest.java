@@ -6,7 +6,6 @@ import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.etcdj.server.config.TlsConfig;
 import dev.etcdj.server.transport.http.ConnectionCounts;
 import dev.etcdj.server.transport.http.ConnectionLimit;
 import dev.etcdj.server.transport.http.HttpReply;
@@ -16,17 +15,13 @@ import dev.etcdj.server.transport.http.ListenPoint;
 import dev.etcdj.server.transport.http.Listener;
 import dev.etcdj.server.transport.http.Route;
 import dev.etcdj.server.transport.http.Router;
-import dev.etcdj.server.transport.tls.Tls;
-import dev.etcdj.testkit.BlackHole;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.util.ReferenceCountUtil;
 import java.io.IOException;
-import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.URI;
-import java.time.InstantSource;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -181,26 +176,6 @@ class PeerClientTest {
     release.complete(HttpReply.empty(200));
     assertServed(single);
     assertServed(backlog);
-  }
-
-  /// The first dial times out at an address that drops packets. The second waits in its lookup.
-  @Test
-  void aCallThatHasFailedIsNotSentByItsSecondDial() throws Exception {
-    int port = ((InetSocketAddress) server.address()).getPort();
-    var lookups = new AtomicInteger();
-    var later = new CompletableFuture<String>();
-    NameLookups.Resolver resolver =
-        _ -> InetAddress.getAllByName(lookups.getAndIncrement() == 0 ? "127.0.0.2" : later.join());
-    Tls tls = new Tls(Tls.Kind.PEER, TlsConfig.NONE, InstantSource.system());
-    Dialer dialer = new Dialer(caller.loops, tls, PeerTimeouts.connecting(1_500), null, resolver);
-    try (var _ = new BlackHole("127.0.0.2", port)) {
-      URI url = URI.create("http://peer.test:" + port);
-      var failed = new PeerClient(dialer).call(url, "POST", "/held", new byte[0], "", 0, 0);
-      assertThrows(ExecutionException.class, failed::get);
-
-      later.complete("127.0.0.1");
-      assertFalse(held.tryAcquire(500, TimeUnit.MILLISECONDS), "the failed call was sent");
-    }
   }
 
   /// The first URL has a Raft stream, but refuses new connections.
