@@ -28,6 +28,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
 import javax.net.ssl.SSLPeerUnverifiedException;
 import org.jspecify.annotations.Nullable;
@@ -320,8 +321,11 @@ public final class Tls {
             prepared.completeExceptionally(failure);
           }
         });
-    return prepared.thenAcceptAsync(
-        handler -> {
+    return prepared.handleAsync(
+        (handler, failure) -> {
+          if (failure != null) {
+            throw new CompletionException(failure);
+          }
           channel
               .pipeline()
               .addFirst(
@@ -330,6 +334,7 @@ public final class Tls {
                   dialFailures.handler(host + ":" + port));
           // The handler sends nothing by itself for a handshake that has begun.
           channel.flush();
+          return null;
         },
         channel.eventLoop());
   }

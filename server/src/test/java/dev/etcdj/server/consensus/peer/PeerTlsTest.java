@@ -2,6 +2,7 @@ package dev.etcdj.server.consensus.peer;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.etcdj.server.config.ServerConfig;
 import dev.etcdj.server.config.TlsConfig;
@@ -112,6 +113,26 @@ class PeerTlsTest {
 
   private void assertRefused(Tls accepting, Tls dialling) {
     assertThrows(ExecutionException.class, () -> ask(accepting, dialling));
+  }
+
+  /// The caller changes the queues of its calls, which belong to the event loop.
+  @Test
+  void aDialWithUnusableFilesFailsOnTheEventLoop() throws Exception {
+    Path missing = folder.resolve("missing.pem");
+    var config = ServerConfig.builder().peers(it -> it.tls(tls -> tls.trustedCa(missing))).build();
+    Tls unusable = new Tls(Tls.Kind.PEER, config.peers().tls(), InstantSource.system());
+    Dialer dialer = new Dialer(member.loops, unusable, PeerTimeouts.connecting(2_000), null);
+    URI url = URI.create("https://127.0.0.1:" + member.url.getPort());
+    var loop = dialer.nextLoop();
+    for (int i = 0; i < 20; i++) {
+      var failsOnLoop =
+          loop.submit(
+              () ->
+                  dialer
+                      .dial(url, loop, _ -> {})
+                      .handle((_, failure) -> failure != null && loop.inEventLoop()));
+      assertTrue(failsOnLoop.get().get());
+    }
   }
 
   /// The server accepts nothing until the call has timed out.
