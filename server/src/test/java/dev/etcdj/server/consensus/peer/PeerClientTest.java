@@ -201,16 +201,16 @@ class PeerClientTest {
     assertEquals(200, post("/quick", 20_000).get().status());
   }
 
+  /// Netty skips a handler that another thread has added until the event loop has activated it.
   private static void dropRequestsOf(Channel channel) {
-    channel
-        .pipeline()
-        .addFirst(
-            new ChannelInboundHandlerAdapter() {
-              @Override
-              public void channelRead(ChannelHandlerContext ctx, Object message) {
-                ReferenceCountUtil.release(message);
-              }
-            });
+    var dropper =
+        new ChannelInboundHandlerAdapter() {
+          @Override
+          public void channelRead(ChannelHandlerContext ctx, Object message) {
+            ReferenceCountUtil.release(message);
+          }
+        };
+    channel.eventLoop().submit(() -> channel.pipeline().addFirst(dropper)).syncUninterruptibly();
   }
 
   @Test
