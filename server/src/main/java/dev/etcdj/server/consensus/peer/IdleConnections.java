@@ -9,8 +9,11 @@ import io.netty.util.concurrent.Future;
 import java.net.URI;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.SequencedMap;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
@@ -19,6 +22,9 @@ import org.jspecify.annotations.Nullable;
 /// A peer closes a connection that is silent for 5 s (LIM-44), and keepalives come in waves that
 /// are further apart. So an idle connection is probed, for about a minute after its last call.
 /// Only single keepalives need more than [#MAX_PROBED] such connections.
+///
+/// A connection is stale when only these probes keep it open. A firewall may have dropped it since
+/// the last one, so it must answer another probe before a call gets it.
 ///
 /// All methods run on the event loop of the connections.
 final class IdleConnections {
@@ -37,20 +43,35 @@ final class IdleConnections {
   private static final int MAX_PROBE_RESPONSE_BYTES = 4096;
 
   private final long probeAfterNanos;
+  private final Runnable onAvailable;
 
-  /// The timer that probes or closes a connection, and the number of probes since its last call.
-  private record Idle(Future<?> timer, int probes) {}
+  /// The timer that probes or closes a connection, and the number of regular probes since its last
+  /// call.
+  private record Idle(Future<?> timer, int probes, boolean stale) {}
 
-  /// The connection of the latest call is last, and is taken first, so that a surplus expires.
+  /// The stale connections come first. Calls take the last one, so that a surplus expires.
   private final Map<URI, SequencedMap<ClientConnection, Idle>> byUrl = new HashMap<>();
 
-  IdleConnections(long probeAfterNanos) {
+  /// The URLs whose stale connections are being probed; see [#staleProbed].
+  private final Map<URI, CompletableFuture<Void>> staleProbes = new HashMap<>();
+
+  /// @param onAvailable runs when a connection has become idle, after a call or a probe
+  IdleConnections(long probeAfterNanos, Runnable onAvailable) {
     this.probeAfterNanos = probeAfterNanos;
+    this.onAvailable = onAvailable;
   }
 
+  /// If only stale connections are left, probes them and returns null.
   @Nullable ClientConnection take(URI url) {
     for (var all = byUrl.get(url); all != null; all = byUrl.get(url)) {
       ClientConnection latest = all.lastEntry().getKey();
+      if (all.lastEntry().getValue().stale()) {
+        CompletableFuture<Void> over = probeAll(url).exceptionally(_ -> null);
+        var _ = latest.after(CallQueues.GROWTH_NANOS, () -> over.complete(null));
+        staleProbes.put(url, over);
+        var _ = over.thenRun(() -> staleProbes.remove(url, over));
+        return null;
+      }
       remove(url, latest);
       if (latest.isOpen()) {
         return latest;
@@ -59,12 +80,22 @@ final class IdleConnections {
     return null;
   }
 
-  /// Takes a connection whose call has ended.
-  void add(URI url, ClientConnection connection) {
-    add(url, connection, 0);
+  /// Completes when the probes that [#take] began are over, or have taken as long as a backlog that
+  /// adds connections. If calls dialed earlier, each wave would add a connection that none needs.
+  CompletableFuture<Void> staleProbed(List<URI> urls) {
+    return CompletableFuture.allOf(
+        urls.stream()
+            .map(staleProbes::get)
+            .filter(Objects::nonNull)
+            .toArray(CompletableFuture<?>[]::new));
   }
 
-  private void add(URI url, ClientConnection connection, int probes) {
+  /// Takes a connection whose call has ended.
+  void add(URI url, ClientConnection connection) {
+    add(url, connection, 0, false);
+  }
+
+  private void add(URI url, ClientConnection connection, int probes, boolean stale) {
     var all = byUrl.getOrDefault(url, new LinkedHashMap<>());
     if (!connection.isOpen() || all.size() >= CallQueues.MAX_IN_FLIGHT) {
       connection.close();
@@ -74,9 +105,10 @@ final class IdleConnections {
     Future<?> timer =
         all.size() >= MAX_PROBED && !connection.servesKeepalives
             ? connection.after(SURPLUS_NANOS, connection::close)
-            : connection.after(probeAfterNanos, () -> probe(url, connection, probes));
-    Idle idle = new Idle(timer, probes);
-    var _ = probes == 0 ? all.putLast(connection, idle) : all.putFirst(connection, idle);
+            : connection.after(probeAfterNanos, () -> keepOpen(url, connection, probes));
+    Idle idle = new Idle(timer, probes, stale);
+    var _ = stale ? all.putFirst(connection, idle) : all.putLast(connection, idle);
+    onAvailable.run();
   }
 
   /// Does nothing if the connection is not idle.
@@ -96,27 +128,34 @@ final class IdleConnections {
 
   /// Withholds each idle connection to `url` until it has answered a probe. If one connection got
   /// no response, a firewall or a proxy may have dropped them all, and each would cost a timeout.
-  void probeAll(URI url) {
-    var all = byUrl.get(url);
-    if (all != null) {
-      Map.copyOf(all).forEach((connection, idle) -> probe(url, connection, idle.probes()));
+  ///
+  /// @return completes when each probe has been answered or has failed
+  CompletableFuture<Void> probeAll(URI url) {
+    return CompletableFuture.allOf(
+        Map.copyOf(byUrl.getOrDefault(url, new LinkedHashMap<>())).entrySet().stream()
+            .map(idle -> probe(url, idle.getKey(), idle.getValue().probes(), false))
+            .toArray(CompletableFuture<?>[]::new));
+  }
+
+  private void keepOpen(URI url, ClientConnection connection, int probes) {
+    if (probes == MAX_PROBES) {
+      remove(url, connection);
+      connection.close();
+    } else {
+      var _ = probe(url, connection, probes + 1, true);
     }
   }
 
-  private void probe(URI url, ClientConnection connection, int probes) {
+  private CompletableFuture<Void> probe(
+      URI url, ClientConnection connection, int probes, boolean stale) {
     remove(url, connection);
-    if (probes == MAX_PROBES) {
-      connection.close();
-      return;
-    }
     FullHttpRequest request =
         new DefaultFullHttpRequest(HttpVersion.HTTP_1_1, HttpMethod.GET, "/raft/probing");
     request.headers().set(HttpHeaderNames.HOST, Dialer.hostHeader(url));
     Future<?> timeout = connection.after(PROBE_AFTER_NANOS, connection::close);
-    var _ =
-        connection
-            .send(request, MAX_PROBE_RESPONSE_BYTES)
-            .thenRun(() -> add(url, connection, probes + 1))
-            .whenComplete((_, _) -> timeout.cancel(false));
+    return connection
+        .send(request, MAX_PROBE_RESPONSE_BYTES)
+        .thenRun(() -> add(url, connection, probes, stale))
+        .whenComplete((_, _) -> timeout.cancel(false));
   }
 }

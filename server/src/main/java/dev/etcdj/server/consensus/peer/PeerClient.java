@@ -42,42 +42,35 @@ public final class PeerClient {
 
   /// A client on connections of this dialer.
   public PeerClient(Dialer dialer) {
-    this(dialer, new IdleConnections(IdleConnections.PROBE_AFTER_NANOS));
+    this(dialer, IdleConnections.PROBE_AFTER_NANOS);
   }
 
-  PeerClient(Dialer dialer, IdleConnections idle) {
-    this(
-        dialer,
-        new UrlOrder(),
-        new CallQueues(dialer.nextLoop(), System::nanoTime),
-        idle,
-        false,
-        false);
-  }
-
-  private PeerClient(
-      Dialer dialer,
-      UrlOrder order,
-      CallQueues queues,
-      IdleConnections idle,
-      boolean repeatsPosts,
-      boolean secondQueue) {
+  PeerClient(Dialer dialer, long probeAfterNanos) {
     this.dialer = dialer;
-    this.order = order;
-    this.queues = queues;
-    this.idle = idle;
+    this.order = new UrlOrder();
+    this.queues = new CallQueues(dialer.nextLoop(), System::nanoTime);
+    this.idle = new IdleConnections(probeAfterNanos, queues::dispatch);
+    this.repeatsPosts = false;
+    this.secondQueue = false;
+  }
+
+  private PeerClient(PeerClient shared, boolean repeatsPosts, boolean secondQueue) {
+    this.dialer = shared.dialer;
+    this.order = shared.order;
+    this.queues = shared.queues;
+    this.idle = shared.idle;
     this.repeatsPosts = repeatsPosts;
     this.secondQueue = secondQueue;
   }
 
   /// Returns a client on the same connections, for requests that do no harm when they arrive twice.
   PeerClient repeatable() {
-    return new PeerClient(dialer, order, queues, idle, true, secondQueue);
+    return new PeerClient(this, true, secondQueue);
   }
 
   /// See `PeerCalls.inSecondQueue`.
   PeerClient inSecondQueue() {
-    return new PeerClient(dialer, order, queues, idle, repeatsPosts, true);
+    return new PeerClient(this, repeatsPosts, true);
   }
 
   /// An answer: whatever status came.
@@ -232,7 +225,14 @@ public final class PeerClient {
 
     @Override
     public CompletableFuture<?> dial() {
-      return dial(urls, () -> !started && !result.isDone());
+      BooleanSupplier wanted = () -> !started && !result.isDone();
+      CompletableFuture<Void> probed = idle.staleProbed(urls);
+      if (probed.isDone()) {
+        return dial(urls, wanted);
+      }
+      // This task runs after the one that gives the probed connections to the waiting calls.
+      return probed.thenComposeAsync(
+          _ -> wanted.getAsBoolean() ? dial(urls, wanted) : probed, queues.loop);
     }
 
     private void expire() {
@@ -246,7 +246,7 @@ public final class PeerClient {
     ///
     /// @param wanted whether the call still needs the connection
     /// @return completes when the handshake is over, or the attempt has failed
-    private CompletableFuture<?> dial(List<URI> at, BooleanSupplier wanted) {
+    private CompletableFuture<Void> dial(List<URI> at, BooleanSupplier wanted) {
       CompletableFuture<Void> over = new CompletableFuture<>();
       CompletableFuture<Channel> dialed =
           dialer.dial(
@@ -298,7 +298,6 @@ public final class PeerClient {
     private void keep(URI url, ClientConnection connection) {
       connection.servesKeepalives |= path.equals(SINGLE_KEEPALIVE_PATH);
       idle.add(url, connection);
-      queues.dispatch();
     }
 
     private void start() {
@@ -323,7 +322,7 @@ public final class PeerClient {
           () -> {
             if (!sent.isDone()) {
               order.failed(url);
-              idle.probeAll(url);
+              var _ = idle.probeAll(url);
               // The peer gets the whole timeout. Otherwise a backlog would close every connection.
               var closing = connection.after(waitedNanos, connection::close);
               sent.whenComplete((_, _) -> closing.cancel(false));

@@ -29,7 +29,6 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -45,7 +44,7 @@ class PeerClientTest {
   private final List<Channel> accepted = new CopyOnWriteArrayList<>();
   private final CompletableFuture<HttpReply> release = new CompletableFuture<>();
   private final Semaphore held = new Semaphore(0);
-  private final AtomicInteger probes = new AtomicInteger();
+  private final Semaphore probes = new Semaphore(0);
   private final Listener server;
   private PeerClient client = caller.transport.client();
 
@@ -68,7 +67,7 @@ class PeerClientTest {
         new Route.Buffered(
             0,
             _ -> {
-              probes.incrementAndGet();
+              probes.release();
               return atOnce;
             }));
     server =
@@ -147,8 +146,7 @@ class PeerClientTest {
 
   /// Leaves that many connections idle. They get no regular probes.
   private void openConnections(String path, int count) throws InterruptedException {
-    var noRegularProbes = new IdleConnections(TimeUnit.HOURS.toNanos(1));
-    client = new PeerClient(caller.transport.context().dialer(), noRegularProbes);
+    client = new PeerClient(caller.transport.context().dialer(), TimeUnit.HOURS.toNanos(1));
     var calls = burst(path, count);
     held.acquire(count);
     release.complete(HttpReply.empty(200));
@@ -201,6 +199,39 @@ class PeerClientTest {
     assertEquals(200, post("/quick", 20_000).get().status());
   }
 
+  @Test
+  void aCallThatFindsOnlyAStaleConnectionUsesItAndOpensNoOther() throws Exception {
+    long began = leaveAStaleConnection();
+    assertServed(burst("/quick", 1));
+    long waits = (System.nanoTime() - began) / CallQueues.GROWTH_NANOS;
+    callAnotherUrl();
+    assertTrue(accepted.size() <= 1 + waits, accepted.size() + " connections");
+  }
+
+  @Test
+  void aStaleConnectionThatWasDroppedSilentlyCostsNoTimeout() throws Exception {
+    leaveAStaleConnection();
+    accepted.forEach(PeerClientTest::dropRequestsOf);
+    assertEquals(200, post("/quick", 20_000).get().status());
+  }
+
+  /// Returns the time of its probe.
+  private long leaveAStaleConnection() throws Exception {
+    client = new PeerClient(caller.transport.context().dialer(), TimeUnit.SECONDS.toNanos(1));
+    assertServed(burst("/quick", 1));
+    probes.acquire();
+    long probed = System.nanoTime();
+    accepted.getFirst().eventLoop().submit(() -> {}).sync();
+    callAnotherUrl();
+    return probed;
+  }
+
+  /// Meanwhile the event loops handle what has arrived on the other connections.
+  private void callAnotherUrl() throws Exception {
+    assertEquals(
+        200, client.call(caller.url, "GET", "/version", new byte[0], "", 0, 4096).get().status());
+  }
+
   /// Netty skips a handler that another thread has added until the event loop has activated it.
   private static void dropRequestsOf(Channel channel) {
     var dropper =
@@ -215,13 +246,10 @@ class PeerClientTest {
 
   @Test
   void anIdleConnectionIsProbedAndClosedInTheEnd() throws Exception {
-    client =
-        new PeerClient(
-            caller.transport.context().dialer(),
-            new IdleConnections(TimeUnit.MILLISECONDS.toNanos(10)));
+    client = new PeerClient(caller.transport.context().dialer(), TimeUnit.MILLISECONDS.toNanos(10));
     assertServed(burst("/quick", 1));
     accepted.getFirst().closeFuture().sync();
-    assertEquals(IdleConnections.MAX_PROBES, probes.get());
+    assertEquals(IdleConnections.MAX_PROBES, probes.availablePermits());
     assertEquals(1, accepted.size());
   }
 }
