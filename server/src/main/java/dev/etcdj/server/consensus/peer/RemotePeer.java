@@ -83,6 +83,11 @@ final class RemotePeer {
     return !readers.isEmpty() && !stopped;
   }
 
+  /// Whether the peer has been removed, or this member shuts down.
+  synchronized boolean isStopped() {
+    return stopped;
+  }
+
   /// Ends everything with this peer.
   void stop() {
     synchronized (this) {

@@ -108,10 +108,11 @@ final class SnapshotSender {
       }
       failed = !transfer(peer, url, message, source);
     } catch (IOException | ExecutionException | TimeoutException | RuntimeException failure) {
-      log.atWarn()
-          .addKeyValue("remote-peer-id", Long.toHexString(peer.id()))
-          .setCause(failure)
-          .log("failed to send database snapshot");
+      LoggingEventBuilder line =
+          log.atWarn().addKeyValue("remote-peer-id", Long.toHexString(peer.id()));
+      // A member that shuts down closes its store and event loops under the transfer.
+      line = peer.isStopped() ? line.addKeyValue("error", "stopped") : line.setCause(failure);
+      line.log("failed to send database snapshot");
     } catch (InterruptedException interrupted) {
       Thread.currentThread().interrupt();
     } finally {

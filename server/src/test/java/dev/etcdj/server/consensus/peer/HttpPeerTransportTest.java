@@ -6,6 +6,10 @@ import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
 import com.sun.net.httpserver.HttpServer;
 import dev.etcdj.raft.log.Bytes;
 import dev.etcdj.raft.log.Entry;
@@ -17,6 +21,7 @@ import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -25,6 +30,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.slf4j.LoggerFactory;
 
 /// Transports that talk over real sockets: what arrives, in which order, and what is said of what
 /// does not.
@@ -188,6 +194,38 @@ class HttpPeerTransportTest {
       assertTrue(b.snapshotsReceived.isEmpty());
       assertTrue(b.inbox.isEmpty());
     }
+  }
+
+  /// A member that stops closes its transport, and then its store.
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aFailedSnapshotHasAStackTraceUnlessTheMemberStops(boolean stops) throws Exception {
+    Logger logger = (Logger) LoggerFactory.getLogger(SnapshotSender.class);
+    var log = new ListAppender<ILoggingEvent>();
+    log.start();
+    logger.setLevel(Level.WARN);
+    logger.addAppender(log);
+    try (TestMember a = new TestMember(1);
+        TestMember b = new TestMember(0x57)) {
+      connect(a, b);
+      a.storeRead = new CompletableFuture<>();
+      a.transport.send(List.of(new Message.InstallSnapshot(1, b.id, 6, Snapshot.EMPTY)));
+      if (stops) {
+        a.transport.close();
+      }
+      a.storeRead.completeExceptionally(new IllegalStateException("backend is closed"));
+      assertEquals(false, a.snapshotsSent.poll(20, TimeUnit.SECONDS));
+    } finally {
+      logger.detachAppender(log);
+      logger.setLevel(null);
+    }
+    // Tests that run at the same time may log the snapshots of other members.
+    assertEquals(
+        List.of(stops),
+        List.copyOf(log.list).stream()
+            .filter(line -> line.getKeyValuePairs().getFirst().value.equals("57"))
+            .map(line -> line.getThrowableProxy() == null)
+            .toList());
   }
 
   @Test

@@ -61,6 +61,9 @@ final class TestMember implements PeerEvents, AutoCloseable {
 
   volatile boolean failToStore;
 
+  /// A snapshot opens when this completes.
+  volatile CompletableFuture<?> storeRead = CompletableFuture.completedFuture(null);
+
   TestMember(long id) {
     this(id, 0);
   }
@@ -168,7 +171,7 @@ final class TestMember implements PeerEvents, AutoCloseable {
 
   @Override
   public CompletableFuture<SnapshotSource> openSnapshot() {
-    return CompletableFuture.completedFuture(new TestSnapshot(snapshotBytes, announcedBytes));
+    return storeRead.thenApply(_ -> new TestSnapshot(snapshotBytes, announcedBytes));
   }
 
   @Override
