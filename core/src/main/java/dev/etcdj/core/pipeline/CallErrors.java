@@ -16,7 +16,10 @@ public final class CallErrors {
   /// Ends `call` because its operation threw `cause`. The client gets the error that [#of] returns.
   /// Other calls are not affected.
   public static void failCall(Call call, String operation, RuntimeException cause) {
-    call.fail(of(operation, cause));
+    // A member that shuts down ends its calls, and then closes the store under their reads.
+    if (!call.hasEnded() || !StorageException.isClosed(cause)) {
+      call.fail(of(operation, cause));
+    }
   }
 
   /// Converts an exception to the error for the client. An [EtcdException] is returned unchanged.

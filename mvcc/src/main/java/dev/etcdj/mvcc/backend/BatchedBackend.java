@@ -483,7 +483,7 @@ abstract sealed class BatchedBackend implements Backend permits LmdbBackend, Mem
 
   private void checkOpen() {
     if (closed) {
-      throw new StorageException(state.engine.file(), -1, "backend is closed");
+      throw StorageException.closed(state.engine.file());
     }
   }
 

@@ -11,6 +11,7 @@ public final class StorageException extends RuntimeException {
 
   private final transient Path file;
   private final long offset;
+  private boolean closed;
 
   public StorageException(Path file, long offset, String what, @Nullable Throwable cause) {
     super(file + (offset < 0 ? "" : " at byte " + offset) + ": " + withReason(what, cause), cause);
@@ -30,6 +31,18 @@ public final class StorageException extends RuntimeException {
 
   public StorageException(Path file, long offset, String expected, String found) {
     this(file, offset, "expected " + expected + ", found " + found);
+  }
+
+  /// The store was used after it had been closed.
+  public static StorageException closed(Path file) {
+    StorageException exception = new StorageException(file, -1, "backend is closed");
+    exception.closed = true;
+    return exception;
+  }
+
+  /// Whether `failure` is from [#closed]. A shutdown causes it in any read that is still running.
+  public static boolean isClosed(Throwable failure) {
+    return failure instanceof StorageException exception && exception.closed;
   }
 
   /// The file concerned.

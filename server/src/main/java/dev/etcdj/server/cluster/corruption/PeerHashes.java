@@ -6,10 +6,10 @@ import dev.etcdj.core.membership.MemberIds;
 import dev.etcdj.core.membership.Membership;
 import dev.etcdj.mvcc.HashResult;
 import dev.etcdj.mvcc.KvStore;
+import dev.etcdj.proto.check.StorageException;
 import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.server.consensus.peer.PeerClient;
 import dev.etcdj.server.consensus.peer.PeerServer;
-import dev.etcdj.server.transport.http.HttpCall;
 import dev.etcdj.server.transport.http.HttpReply;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -122,7 +122,7 @@ public final class PeerHashes {
               .start(
                   () -> {
                     try {
-                      reply.complete(answer(call, store.get()).with(CLUSTER_ID, cluster));
+                      reply.complete(answer(call.body(), store.get()).with(CLUSTER_ID, cluster));
                     } catch (RuntimeException e) {
                       reply.completeExceptionally(e);
                     } finally {
@@ -137,16 +137,21 @@ public final class PeerHashes {
     return CompletableFuture.completedFuture(reply);
   }
 
-  private static HttpReply answer(HttpCall call, KvStore store) {
+  static HttpReply answer(byte[] request, KvStore store) {
     try {
       // The member that asks gives up after its request timeout.
-      HashResult hash = store.hashAtFullSpeed(HashMessage.revision(call.body()));
+      HashResult hash = store.hashAtFullSpeed(HashMessage.revision(request));
       return HttpReply.json(200, HashMessage.answer(hash));
     } catch (JsonParseException e) {
       return HttpReply.error(400, "error unmarshalling request");
     } catch (EtcdException e) {
       // Members hear the store's own words, without what clients see before them.
       return HttpReply.error(400, e.text().replace("etcdserver: ", ""));
+    } catch (StorageException e) {
+      if (StorageException.isClosed(e)) {
+        return HttpReply.error(503, "server stopped");
+      }
+      throw e;
     }
   }
 }
