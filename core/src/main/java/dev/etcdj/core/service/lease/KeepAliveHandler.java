@@ -17,6 +17,7 @@ import dev.etcdj.proto.status.RpcError;
 import java.util.ArrayDeque;
 import java.util.List;
 import java.util.Queue;
+import java.util.concurrent.TimeUnit;
 
 /// Serves one `LeaseKeepAlive` stream. The handler renews many leases concurrently, so that no
 /// lease expires while its keepalive waits for another keepalive's round trip to the leader.
@@ -24,7 +25,8 @@ import java.util.Queue;
 ///
 /// A client counts the TTL from the arrival of the response. So a response contains the granted TTL
 /// minus the time that has passed since the renewal. The handler renews a lease a second time if
-/// the response has waited half a second for earlier responses, or if no time remains. If no time
+/// the response has waited a sixth of the TTL for earlier responses, or if no time remains. Most
+/// responses of a backlog wait, so a shorter limit would double its work. If no time
 /// remains after the second renewal either, the stream fails with a timeout.
 ///
 /// The handler stops reading requests while [#MAX_PENDING] keepalives are pending, while the call's
@@ -41,8 +43,6 @@ final class KeepAliveHandler implements StreamHandler<LeaseKeepAliveRequest> {
   /// Each busy stream still puts this many before theirs, where etcd puts one. Four are enough for
   /// a client with two leases that repeats a late keepalive.
   private static final int BACKLOG_THRESHOLD = 4;
-
-  private static final long STALE_AFTER_NANOS = 500_000_000L;
 
   private final LeaseOperations.KeepAlive operation;
   private final StreamCall call;
@@ -242,7 +242,8 @@ final class KeepAliveHandler implements StreamHandler<LeaseKeepAliveRequest> {
       // leader. If that round trip was slow, a second renewal would be just as slow.
       return state instanceof State.Renewed(Renewal renewal)
           && !repeated
-          && (now - completedNanos >= STALE_AFTER_NANOS || secondsLeft(renewal, now) < 1);
+          && (now - completedNanos >= TimeUnit.SECONDS.toNanos(renewal.ttlSeconds()) / 6
+              || secondsLeft(renewal, now) < 1);
     }
 
     void discardRenewal() {

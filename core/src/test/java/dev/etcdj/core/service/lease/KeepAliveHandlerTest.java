@@ -151,29 +151,43 @@ class KeepAliveHandlerTest {
 
   /// LEASE-4
   @Test
-  void aRenewalThatWasHeldIsRepeatedBeforeItsResponse() {
+  void aRenewalThatWasHeldForASixthOfItsTtlIsRepeatedBeforeItsResponse() {
+    grant(3, 24);
     keepAlive(OVERDUE);
-    keepAlive(LIVE);
-    keepAlive(LIVE);
+    keepAlive(3);
+    keepAlive(3);
     fixture.machine.advance(4 * Machine.SECOND);
     revokeOverdue();
-    assertEquals(List.of("1: 0", "2: 60", "2: 60"), received);
-    assertEquals(60, secondsLeft(LIVE));
+    assertEquals(List.of("1: 0", "3: 24", "3: 24"), received);
+    assertEquals(24, secondsLeft(3));
+  }
+
+  /// LEASE-4. In a backlog most responses are held, and second renewals would double the work.
+  @Test
+  void aRenewalThatWasHeldForLessStatesTheTimeThatIsLeft() {
+    grant(3, 25);
+    keepAlive(OVERDUE);
+    keepAlive(3);
+    fixture.machine.advance(4 * Machine.SECOND);
+    revokeOverdue();
+    assertEquals(List.of("1: 0", "3: 21"), received);
+    assertEquals(20, secondsLeft(3), "just under 21 s");
   }
 
   /// LEASE-4. The short lease is overdue when its renewal is repeated, and holds up the next one.
   @Test
   void aRenewalThatIsHeldTwiceStatesTheTimeThatIsLeft() {
     grant(3, 3);
+    grant(4, 12);
     keepAlive(OVERDUE);
     keepAlive(3);
-    keepAlive(LIVE);
+    keepAlive(4);
     fixture.machine.advance(4 * Machine.SECOND);
     revokeOverdue();
     assertEquals(List.of("1: 0"), received);
     fixture.machine.advance(2 * Machine.SECOND);
     revoke(3);
-    assertEquals(List.of("1: 0", "3: 0", "2: 58"), received);
+    assertEquals(List.of("1: 0", "3: 0", "4: 10"), received);
   }
 
   private void followAnotherMember() {
