@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.SequencedMap;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 
@@ -20,21 +21,29 @@ import java.util.function.LongSupplier;
 /// are then sent as one batch that lists each lease once. A leader that does not support batches,
 /// such as etcd, gets one request per lease, over a small pool of connections.
 ///
+/// A request's timeout also runs while it waits for a connection. So only a few more requests wait
+/// than have been sent. The backlog stays in the queue, where its keepalives can share requests.
+///
 /// Thread-safe. The queue has no limit of its own, because each client stream limits its pending
 /// keepalives.
 final class RemoteLeader implements LeaseLeader {
   enum Route {
-    BATCH(LeaseRoutes.BATCH, LeaseMessages.MAX_BATCH_LEASES, 4),
-    ETCD(LeaseRoutes.KEEP_ALIVE, 1, 256);
+    BATCH(LeaseRoutes.BATCH, LeaseMessages.MAX_BATCH_LEASES, 4, 2),
+    ETCD(LeaseRoutes.KEEP_ALIVE, 1, 256, 4);
 
     final String path;
     final int maxLeases;
     final int maxInFlight;
 
-    Route(String path, int maxLeases, int maxInFlight) {
+    /// So many more requests may wait for a connection than have been sent. At least two must, so
+    /// that the second can dial if the dial of the first hangs.
+    final int spareRequests;
+
+    Route(String path, int maxLeases, int maxInFlight, int spareRequests) {
       this.path = path;
       this.maxLeases = maxLeases;
       this.maxInFlight = maxInFlight;
+      this.spareRequests = spareRequests;
     }
   }
 
@@ -64,6 +73,10 @@ final class RemoteLeader implements LeaseLeader {
 
   @GuardedBy("this")
   private int inFlight;
+
+  /// How many of the requests in flight still wait for a connection.
+  @GuardedBy("this")
+  private int unsent;
 
   RemoteLeader(
       PeerCalls calls,
@@ -103,10 +116,14 @@ final class RemoteLeader implements LeaseLeader {
       Route usedRoute;
       List<Waiters> leases;
       synchronized (this) {
-        if (queue.isEmpty() || inFlight >= route.maxInFlight) {
+        int sent = inFlight - unsent;
+        if (queue.isEmpty()
+            || inFlight >= route.maxInFlight
+            || unsent >= sent + route.spareRequests) {
           return;
         }
         inFlight++;
+        unsent++;
         usedRoute = route;
         leases = take(route.maxLeases);
       }
@@ -125,7 +142,13 @@ final class RemoteLeader implements LeaseLeader {
   private void send(Route usedRoute, List<Waiters> leases) {
     List<Long> ids = leases.stream().map(Waiters::id).toList();
     long sentNanos = nanoClock.getAsLong();
+    AtomicBoolean waits = new AtomicBoolean(true);
     post(
+        calls.whenSent(
+            () -> {
+              stopWaiting(waits);
+              sendQueued();
+            }),
         usedRoute.path,
         usedRoute == Route.BATCH
             ? LeaseMessages.encodeBatch(ids)
@@ -134,6 +157,7 @@ final class RemoteLeader implements LeaseLeader {
         // its response to a batch by one election timeout.
         2 * limits.electionTimeoutNanos(),
         (status, body) -> {
+          stopWaiting(waits);
           if (usedRoute == Route.BATCH && status == 404) {
             useEtcdRoute(leases);
             sendQueued();
@@ -150,6 +174,12 @@ final class RemoteLeader implements LeaseLeader {
           abandoned.forEach(waiters -> waiters.accept(new Unavailable<>(RpcError.TIMEOUT)));
           sendQueued();
         });
+  }
+
+  private synchronized void stopWaiting(AtomicBoolean waits) {
+    if (waits.getAndSet(false)) {
+      unsent--;
+    }
   }
 
   /// Switches to one request per lease, as in etcd, after the leader has refused a batch with HTTP
@@ -179,6 +209,7 @@ final class RemoteLeader implements LeaseLeader {
   public void timeToLive(
       long id, boolean withKeys, Consumer<LeaseOutcome<Lessor.TimeToLive>> done) {
     post(
+        calls,
         LeaseRoutes.INTERNAL,
         LeaseMessages.timeToLiveRequest(id, withKeys),
         // One attempt gets half of the total timeout. That allows for a slow response with many
@@ -188,9 +219,13 @@ final class RemoteLeader implements LeaseLeader {
   }
 
   private void post(
-      String path, byte[] request, long timeoutNanos, PeerCalls.ResponseCallback call) {
+      PeerCalls via,
+      String path,
+      byte[] request,
+      long timeoutNanos,
+      PeerCalls.ResponseCallback call) {
     pendingCalls.add(call);
-    calls.post(urls, path, request, timeoutNanos, (status, body) -> complete(call, status, body));
+    via.post(urls, path, request, timeoutNanos, (status, body) -> complete(call, status, body));
   }
 
   private void complete(PeerCalls.ResponseCallback call, int status, byte[] body) {

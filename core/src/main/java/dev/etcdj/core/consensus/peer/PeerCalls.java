@@ -29,6 +29,16 @@ public interface PeerCalls {
     return this;
   }
 
+  /// Returns a variant that runs `onSent` when a request no longer waits for a connection, so that
+  /// the caller can apply backpressure. It may not run for a call that fails. It runs on any
+  /// thread, and must not block.
+  default PeerCalls whenSent(Runnable onSent) {
+    return (peerUrls, path, body, timeoutNanos, callback) -> {
+      post(peerUrls, path, body, timeoutNanos, callback);
+      onSent.run();
+    };
+  }
+
   /// Receives the response to a call. It is called once, on any thread, and must not block.
   @FunctionalInterface
   interface ResponseCallback {

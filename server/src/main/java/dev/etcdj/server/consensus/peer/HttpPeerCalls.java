@@ -17,6 +17,11 @@ public record HttpPeerCalls(PeerClient client) implements PeerCalls {
   }
 
   @Override
+  public PeerCalls whenSent(Runnable onSent) {
+    return new HttpPeerCalls(client.whenSent(onSent));
+  }
+
+  @Override
   public void post(
       List<String> peerUrls, String path, byte[] body, long timeoutNanos, ResponseCallback answer) {
     client

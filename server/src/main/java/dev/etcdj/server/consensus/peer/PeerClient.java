@@ -39,6 +39,7 @@ public final class PeerClient {
   private final IdleConnections idle;
   private final boolean repeatsPosts;
   private final boolean secondQueue;
+  private final Runnable onSent;
 
   /// A client on connections of this dialer.
   public PeerClient(Dialer dialer) {
@@ -52,25 +53,33 @@ public final class PeerClient {
     this.idle = new IdleConnections(probeAfterNanos, queues::dispatch);
     this.repeatsPosts = false;
     this.secondQueue = false;
+    this.onSent = () -> {};
   }
 
-  private PeerClient(PeerClient shared, boolean repeatsPosts, boolean secondQueue) {
+  private PeerClient(
+      PeerClient shared, boolean repeatsPosts, boolean secondQueue, Runnable onSent) {
     this.dialer = shared.dialer;
     this.order = shared.order;
     this.queues = shared.queues;
     this.idle = shared.idle;
     this.repeatsPosts = repeatsPosts;
     this.secondQueue = secondQueue;
+    this.onSent = onSent;
   }
 
   /// Returns a client on the same connections, for requests that do no harm when they arrive twice.
   PeerClient repeatable() {
-    return new PeerClient(this, true, secondQueue);
+    return new PeerClient(this, true, secondQueue, onSent);
   }
 
   /// See `PeerCalls.inSecondQueue`.
   PeerClient inSecondQueue() {
-    return new PeerClient(this, repeatsPosts, true);
+    return new PeerClient(this, repeatsPosts, true, onSent);
+  }
+
+  /// See `PeerCalls.whenSent`.
+  PeerClient whenSent(Runnable onSent) {
+    return new PeerClient(this, repeatsPosts, secondQueue, onSent);
   }
 
   /// An answer: whatever status came.
@@ -305,6 +314,7 @@ public final class PeerClient {
         started = true;
         waitedNanos = timer == null ? 0 : timeoutNanos - timer.getDelay(TimeUnit.NANOSECONDS);
         queues.sent(this);
+        onSent.run();
       }
     }
 

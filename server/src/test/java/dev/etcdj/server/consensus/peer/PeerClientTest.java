@@ -128,6 +128,22 @@ class PeerClientTest {
     assertEquals(CallQueues.MAX_IN_FLIGHT + 1, accepted.size());
   }
 
+  @Test
+  void aCallerLearnsOfEachRequestThatGetsAConnection() throws Exception {
+    var calls = burst("/held", CallQueues.MAX_IN_FLIGHT);
+    held.acquire(CallQueues.MAX_IN_FLIGHT);
+    Semaphore sent = new Semaphore(0);
+    client = client.whenSent(sent::release).repeatable();
+    var waiting = burst("/held", 3);
+    assertThrows(ExecutionException.class, post("/held", 100)::get);
+    assertEquals(0, sent.availablePermits());
+
+    release.complete(HttpReply.empty(200));
+    assertServed(calls);
+    assertServed(waiting);
+    assertEquals(3, sent.availablePermits());
+  }
+
   /// A peer port of etcd-j takes 256 connections from all members together.
   @Test
   void theSurplusConnectionsOfABurstCloseWithoutAProbe() throws Exception {
