@@ -20,7 +20,8 @@ import java.util.function.LongSupplier;
 /// Each path at a URL has a queue of its own, so that no kind of call holds up another. A call
 /// takes the first connection that is idle, even if it is dialing another. A queue dials one
 /// connection at a time until it has [#FEW]. A distant peer needs more for the same rate, so a
-/// lasting backlog adds more step by step, up to [#MAX_IN_FLIGHT].
+/// lasting backlog adds more step by step, up to [#MAX_IN_FLIGHT]. The loop also carries Raft's
+/// messages, so a backlog uses fewer connections while the loop is overloaded.
 ///
 /// The callers bound the waiting calls, and each leaves at its timeout. All methods run on [#loop].
 final class CallQueues {
@@ -38,6 +39,13 @@ final class CallQueues {
 
   /// A timer that runs later than this shows that the loop is short of CPU time.
   private static final long LATE_NANOS = TimeUnit.MILLISECONDS.toNanos(25);
+
+  /// A timer that runs this late shows that the loop delays Raft's messages by a default heartbeat
+  /// interval. The loop handles the responses of all connections before any other work.
+  private static final long OVERLOADED_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+
+  /// An overloaded loop still allows a queue this many calls in flight.
+  static final int OVERLOADED_IN_FLIGHT = 16;
 
   /// The calls that share a queue.
   record Kind(URI url, String path, boolean secondQueue) {}
@@ -138,6 +146,9 @@ final class CallQueues {
     /// The queue dials while it has fewer connections than this.
     private int target = FEW;
 
+    /// The queue sends while it has fewer calls in flight than this. It is never below [#target].
+    private int limit = MAX_IN_FLIGHT;
+
     private boolean growthScheduled;
 
     Queue(Kind kind) {
@@ -150,7 +161,7 @@ final class CallQueues {
 
     boolean sendFirst() {
       return !waiting.isEmpty()
-          && inFlight.size() < MAX_IN_FLIGHT
+          && inFlight.size() < limit
           && waiting.getFirst().sendOnIdleConnection();
     }
 
@@ -163,6 +174,7 @@ final class CallQueues {
       }
       if (waiting.isEmpty()) {
         target = FEW;
+        limit = MAX_IN_FLIGHT;
       } else if (!growthScheduled) {
         growthScheduled = true;
         long dueNanos = nanoClock.getAsLong() + GROWTH_NANOS;
@@ -188,6 +200,10 @@ final class CallQueues {
       if (now - dueNanos < LATE_NANOS) {
         dialing.values().removeIf(began -> now - began >= HUNG_DIAL_NANOS);
         target = Math.min(inFlight.size() + Math.max(FEW, inFlight.size() / 2), MAX_IN_FLIGHT);
+        limit = Math.max(limit, target);
+      } else if (now - dueNanos >= OVERLOADED_NANOS) {
+        limit = Math.max(limit / 2, OVERLOADED_IN_FLIGHT);
+        target = Math.min(target, limit);
       }
       dispatch();
     }

@@ -23,6 +23,7 @@ class CallQueuesTest {
   private final Map<String, Integer> sent = new TreeMap<>();
   private final List<String> dials = new ArrayList<>();
   private final List<CompletableFuture<?>> handshakes = new ArrayList<>();
+  private final List<Call> inFlight = new ArrayList<>();
   private int idleConnections;
 
   @AfterEach
@@ -158,6 +159,50 @@ class CallQueuesTest {
     assertEquals(1, dials.size());
   }
 
+  @Test
+  void anOverloadedLoopUsesFewerConnectionsUntilItKeepsUp() {
+    add("/a", 5_000);
+    dispatchWith(1_000);
+    assertEquals(CallQueues.MAX_IN_FLIGHT, inFlight.size());
+    for (int expected : List.of(128, 64, 32, 16, 16)) {
+      pass(2 * CallQueues.GROWTH_NANOS);
+      respondToAll();
+      assertEquals(expected, inFlight.size());
+    }
+    for (int expected : List.of(24, 36, 54, 81, 121, 181, 256, 256)) {
+      passSteps(1);
+      assertEquals(expected, inFlight.size());
+    }
+    assertEquals(List.of(), dials);
+  }
+
+  @Test
+  void aLoopThatIsALittleLateKeepsItsConnections() {
+    add("/a", 5_000);
+    dispatchWith(1_000);
+    pass(CallQueues.GROWTH_NANOS + TimeUnit.MILLISECONDS.toNanos(99));
+    respondToAll();
+    assertEquals(CallQueues.MAX_IN_FLIGHT, inFlight.size());
+  }
+
+  @Test
+  void theNextBacklogAfterAnOverloadMayUseAllConnections() {
+    add("/a", CallQueues.MAX_IN_FLIGHT + 1);
+    dispatchWith(1_000);
+    pass(2 * CallQueues.GROWTH_NANOS);
+    respondToAll();
+    add("/a", 1_000);
+    channel.runPendingTasks();
+    assertEquals(CallQueues.MAX_IN_FLIGHT, inFlight.size());
+  }
+
+  private void respondToAll() {
+    idleConnections += inFlight.size();
+    inFlight.forEach(queues::remove);
+    inFlight.clear();
+    channel.runPendingTasks();
+  }
+
   private void passSteps(int steps) {
     for (int i = 0; i < steps; i++) {
       pass(CallQueues.GROWTH_NANOS);
@@ -189,6 +234,7 @@ class CallQueuesTest {
       }
       idleConnections--;
       sent.merge(kind.path(), 1, Integer::sum);
+      inFlight.add(this);
       queues.sent(this);
       return true;
     }
