@@ -45,11 +45,12 @@ type comparison struct {
 	jvms        map[string]*hiccup.JVM
 	plays       hiccup.Plays
 	// mixed has the costs on the cluster in which only the follower runs the build.
-	mixed []hiccup.Costs
+	mixed      []hiccup.Costs
+	startLimit time.Duration
 }
 
 func (r *run) compareHiccups(p *programs) {
-	c, began := &comparison{run: r, jvms: map[string]*hiccup.JVM{}}, time.Now()
+	c, began := &comparison{run: r, jvms: map[string]*hiccup.JVM{}, startLimit: hiccup.FirstStartLimit}, time.Now()
 	err := c.start(p)
 	for _, seed := range r.options.hiccups {
 		if err == nil {
@@ -198,10 +199,11 @@ func (c *comparison) play(s hiccup.Schedule) error {
 	loads, ends := make([]*hiccup.Load, len(c.contestants)), make([]time.Time, len(c.contestants))
 	err := c.onAll(func(i int, each *contestant) (err error) {
 		if err = errors.Join(each.cluster.awaitService(each.cluster.members), each.cluster.moveLeaderTo(hiccup.Leader)); err == nil {
-			loads[i], err = hiccup.Start(ctx, each.clients, s)
+			loads[i], err = hiccup.Start(ctx, each.clients, s, c.startLimit)
 		}
 		return err
 	})
+	c.startLimit = hiccup.StartLimit
 	if err == nil {
 		// A cluster may have had an election while it waited for the others.
 		err = c.onAll(func(i int, each *contestant) error {

@@ -37,9 +37,12 @@ const (
 	reopenPause = 500 * time.Millisecond
 	// grantedTTL and renewedTTL are in seconds. The second outlasts a play.
 	grantedTTL, renewedTTL = 5, 300
-	// startLimit is the time in which the clients must be served normally before a hiccup.
-	startLimit   = 2 * time.Minute
-	pollInterval = 250 * time.Millisecond
+	// StartLimit is the time in which the clients must be served normally before a hiccup.
+	StartLimit = 2 * time.Minute
+	// FirstStartLimit replaces it in the first play, in which all JVMs compile their code at the same time.
+	// On two slow cores the release's members need seven minutes, and etcd's calls are slow meanwhile too.
+	FirstStartLimit = 10 * time.Minute
+	pollInterval    = 250 * time.Millisecond
 )
 
 type caller interface {
@@ -87,10 +90,10 @@ type stream struct {
 }
 
 // Start starts the clients, which run until ctx ends. It returns when all of them are served normally.
-func Start(ctx context.Context, c Cluster, s Schedule) (*Load, error) {
+func Start(ctx context.Context, c Cluster, s Schedule, limit time.Duration) (*Load, error) {
 	l := &Load{Cluster: c, schedule: s, ctx: ctx, id: fmt.Sprint(c.Name, "-", time.Now().UnixMilli()),
 		calls: map[Item]series{}, streams: map[Item]*stream{}}
-	starting, cancel := context.WithTimeout(ctx, startLimit)
+	starting, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	lease, err := c.Members[Leader].Grant(starting, renewedTTL)
 	if err != nil {
