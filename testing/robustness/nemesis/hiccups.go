@@ -27,6 +27,7 @@ const (
 	// mostPrinted limits the findings in a verdict. The log has all.
 	mostPrinted = 12
 	mixedName   = "mixed"
+	releaseName = "release"
 )
 
 // contestant is one of the clusters on which the hiccups play at the same time. The clusters share no link
@@ -45,12 +46,11 @@ type comparison struct {
 	jvms        map[string]*hiccup.JVM
 	plays       hiccup.Plays
 	// mixed has the costs on the cluster in which only the follower runs the build.
-	mixed      []hiccup.Costs
-	startLimit time.Duration
+	mixed []hiccup.Costs
 }
 
 func (r *run) compareHiccups(p *programs) {
-	c, began := &comparison{run: r, jvms: map[string]*hiccup.JVM{}, startLimit: hiccup.FirstStartLimit}, time.Now()
+	c, began := &comparison{run: r, jvms: map[string]*hiccup.JVM{}}, time.Now()
 	err := c.start(p)
 	for _, seed := range r.options.hiccups {
 		if err == nil {
@@ -89,7 +89,7 @@ func (c *comparison) start(p *programs) error {
 		add(mixedName, o.server, programs{Server: p.Server, Etcd: p.Etcd}, &c.mixed)
 	}
 	if p.Release != "" {
-		add("release", filepath.Dir(filepath.Dir(p.Release)), programs{Server: p.Release, Release: p.Release}, &c.plays.Release)
+		add(releaseName, filepath.Dir(filepath.Dir(p.Release)), programs{Server: p.Release, Release: p.Release}, &c.plays.Release)
 	}
 	if err != nil {
 		return err
@@ -199,11 +199,14 @@ func (c *comparison) play(s hiccup.Schedule) error {
 	loads, ends := make([]*hiccup.Load, len(c.contestants)), make([]time.Time, len(c.contestants))
 	err := c.onAll(func(i int, each *contestant) (err error) {
 		if err = errors.Join(each.cluster.awaitService(each.cluster.members), each.cluster.moveLeaderTo(hiccup.Leader)); err == nil {
-			loads[i], err = hiccup.Start(ctx, each.clients, s, c.startLimit)
+			limit := hiccup.StartLimit
+			if each.clients.Name == releaseName {
+				limit = hiccup.ReleaseStartLimit
+			}
+			loads[i], err = hiccup.Start(ctx, each.clients, s, limit)
 		}
 		return err
 	})
-	c.startLimit = hiccup.StartLimit
 	if err == nil {
 		// A cluster may have had an election while it waited for the others.
 		err = c.onAll(func(i int, each *contestant) error {

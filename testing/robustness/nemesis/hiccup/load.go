@@ -39,10 +39,10 @@ const (
 	grantedTTL, renewedTTL = 5, 300
 	// StartLimit is the time in which the clients must be served normally before a hiccup.
 	StartLimit = 2 * time.Minute
-	// FirstStartLimit replaces it in the first play, in which all JVMs compile their code at the same time.
-	// On two slow cores the release's members need seven minutes, and etcd's calls are slow meanwhile too.
-	FirstStartLimit = 10 * time.Minute
-	pollInterval    = 250 * time.Millisecond
+	// ReleaseStartLimit replaces it for the release, which is only a baseline and has no start cache.
+	// On two slow cores its members need seven minutes.
+	ReleaseStartLimit = 10 * time.Minute
+	pollInterval      = 250 * time.Millisecond
 )
 
 type caller interface {
