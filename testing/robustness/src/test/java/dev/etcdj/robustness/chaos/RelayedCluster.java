@@ -22,6 +22,7 @@ final class RelayedCluster implements AutoCloseable {
   private final List<FaultyLink> peers = new ArrayList<>();
   private final List<FaultyLink> clients = new ArrayList<>();
   private final ProcessCluster members;
+  private final SocketTable sockets = new SocketTable();
 
   /// The member that dialed each connection. It is looked up at once, while its socket exists.
   private final Map<Socket, Integer> dialers = new ConcurrentHashMap<>();
@@ -85,7 +86,7 @@ final class RelayedCluster implements AutoCloseable {
   /// would tell: some of what members ask each other does not name who asks.
   private int memberAt(int port) {
     try {
-      String socket = "socket:[" + inode(port) + "]";
+      String socket = "socket:[" + sockets.inode(port) + "]";
       for (int i = 0; i < SIZE; i++) {
         MemberProcess member = members.member(i);
         if (member.running() && holds(member.pid(), socket)) {
@@ -110,20 +111,6 @@ final class RelayedCluster implements AutoCloseable {
     } catch (IOException closedMeanwhile) {
       return false;
     }
-  }
-
-  /// Of the socket that is connected from `port`, as Linux lists them.
-  private static String inode(int port) throws IOException {
-    String local = ":%04X".formatted(port);
-    for (String table : List.of("/proc/net/tcp", "/proc/net/tcp6")) {
-      for (String line : Files.readAllLines(Path.of(table))) {
-        String[] fields = line.strip().split("\\s+");
-        if (fields[1].endsWith(local) && !fields[9].equals("0")) {
-          return fields[9];
-        }
-      }
-    }
-    return "none";
   }
 
   @Override
