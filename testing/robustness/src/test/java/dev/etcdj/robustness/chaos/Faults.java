@@ -99,6 +99,10 @@ final class Faults {
       await(kind, () -> members.answers(victim));
       return;
     }
+    if (kind == Kind.LEADER_ISOLATED || kind == Kind.FOLLOWER_ISOLATED) {
+      // A member that is cut off in only one direction serves no read either.
+      await(kind, cluster::heldDialedConnection);
+    }
     // A signal takes effect a moment after it was sent.
     await(kind, () -> !members.answers(victim));
     if (kind.ofLeader()) {

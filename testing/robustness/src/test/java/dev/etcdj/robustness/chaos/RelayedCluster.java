@@ -30,6 +30,9 @@ final class RelayedCluster implements AutoCloseable {
   /// The threads of the links read it.
   private volatile int isolated = NONE;
 
+  /// The threads of the links set it.
+  private volatile boolean heldDialedConnection;
+
   /// @param program what runs a member, given its flags
   RelayedCluster(Path folder, List<String> program) throws Exception {
     members = new ProcessCluster(folder, SIZE, program, this::newPeerLink);
@@ -46,7 +49,11 @@ final class RelayedCluster implements AutoCloseable {
           int dialer =
               dialers.computeIfAbsent(direction.client(), from -> memberAt(from.getPort()));
           int victim = isolated;
-          return victim != NONE && (victim == member || victim == dialer);
+          if (victim != NONE && victim == dialer) {
+            heldDialedConnection = true;
+            return true;
+          }
+          return victim == member;
         });
     peers.add(link);
     return link.port();
@@ -63,7 +70,13 @@ final class RelayedCluster implements AutoCloseable {
 
   /// Cuts `member` off from the others; its clients still reach it.
   void isolate(int member) {
+    heldDialedConnection = false;
     isolated = member;
+  }
+
+  /// Whether the last isolation has held back a connection that its member dialed.
+  boolean heldDialedConnection() {
+    return heldDialedConnection;
   }
 
   /// Cuts `member` off from its clients; the others still reach it.
