@@ -6,7 +6,7 @@
 
   <groupId>dev.etcdj</groupId>
   <artifactId>etcd-j</artifactId>
-  <version>0.6.0-SNAPSHOT</version>
+  <version>0.7.0-SNAPSHOT</version>
   <packaging>pom</packaging>
   <name>etcd-j</name>
   <description>A replicated key-value store with etcd's v3 API</description>

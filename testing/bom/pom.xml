@@ -6,7 +6,7 @@
   <!-- No parent: an import would take over the versions of the parent's libraries, which are the application's choice. -->
   <groupId>dev.etcdj</groupId>
   <artifactId>etcd-j-bom</artifactId>
-  <version>0.6.0-SNAPSHOT</version>
+  <version>0.7.0-SNAPSHOT</version>
   <packaging>pom</packaging>
   <name>etcd-j-bom</name>
   <description>The versions of etcd-j's own artifacts</description>

@@ -6,7 +6,7 @@
   <parent>
     <groupId>dev.etcdj</groupId>
     <artifactId>etcd-j-testing</artifactId>
-    <version>0.6.0-SNAPSHOT</version>
+    <version>0.7.0-SNAPSHOT</version>
   </parent>
   <artifactId>etcd-j-conformance</artifactId>
   <name>etcd-j-conformance</name>

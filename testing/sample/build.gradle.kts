@@ -8,7 +8,7 @@ repositories {
 }
 
 dependencies {
-    implementation(platform("dev.etcdj:etcd-j-bom:0.6.0-SNAPSHOT"))
+    implementation(platform("dev.etcdj:etcd-j-bom:0.7.0-SNAPSHOT"))
     implementation("dev.etcdj:etcd-j-client")
     implementation("dev.etcdj:etcd-j-server")
     testImplementation("dev.etcdj:etcd-j-junit")

@@ -38,18 +38,18 @@
     <dependency>
       <groupId>dev.etcdj</groupId>
       <artifactId>etcd-j-client</artifactId>
-      <version>0.6.0-SNAPSHOT</version>
+      <version>0.7.0-SNAPSHOT</version>
     </dependency>
     <dependency>
       <groupId>dev.etcdj</groupId>
       <artifactId>etcd-j-junit</artifactId>
-      <version>0.6.0-SNAPSHOT</version>
+      <version>0.7.0-SNAPSHOT</version>
       <scope>test</scope>
     </dependency>
     <dependency>
       <groupId>dev.etcdj</groupId>
       <artifactId>etcd-j-testcontainers</artifactId>
-      <version>0.6.0-SNAPSHOT</version>
+      <version>0.7.0-SNAPSHOT</version>
       <scope>test</scope>
     </dependency>
   </dependencies>
