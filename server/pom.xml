@@ -250,18 +250,6 @@
               <regenerateFile>true</regenerateFile>
             </configuration>
           </execution>
-          <!-- .ci/api looks up supertypes in these. -->
-          <execution>
-            <id>lib</id>
-            <phase>package</phase>
-            <goals>
-              <goal>copy-dependencies</goal>
-            </goals>
-            <configuration>
-              <includeScope>runtime</includeScope>
-              <outputDirectory>${project.build.directory}/lib</outputDirectory>
-            </configuration>
-          </execution>
         </executions>
       </plugin>
       <plugin>

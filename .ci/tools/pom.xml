@@ -1,7 +1,7 @@
 <?xml version="1.0" encoding="UTF-8"?>
 <project xmlns="http://maven.apache.org/POM/4.0.0">
   <modelVersion>4.0.0</modelVersion>
-  <!-- The Java programs of .ci/lint and .ci/api. This is no module of the build. -->
+  <!-- The Java programs of .ci/lint. This is no module of the build. -->
   <groupId>dev.etcdj</groupId>
   <artifactId>etcd-j-ci-tools</artifactId>
   <version>1</version>
@@ -11,11 +11,6 @@
       <groupId>com.puppycrawl.tools</groupId>
       <artifactId>checkstyle</artifactId>
       <version>14.5.0</version>
-    </dependency>
-    <dependency>
-      <groupId>com.github.siom79.japicmp</groupId>
-      <artifactId>japicmp</artifactId>
-      <version>0.27.0</version>
     </dependency>
   </dependencies>
 </project>
