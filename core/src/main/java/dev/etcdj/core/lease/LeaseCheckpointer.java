@@ -4,7 +4,6 @@ import dev.etcdj.core.consensus.propose.Proposer;
 import dev.etcdj.core.consensus.propose.Timers;
 import dev.etcdj.core.statemachine.auth.AuthInfo;
 import dev.etcdj.core.statemachine.state.ApplyResult;
-import dev.etcdj.core.statemachine.state.Command;
 import dev.etcdj.proto.etcdserverpb.InternalRaftRequest;
 import dev.etcdj.proto.etcdserverpb.LeaseCheckpoint;
 import dev.etcdj.proto.etcdserverpb.LeaseCheckpointRequest;
@@ -19,34 +18,21 @@ import java.util.function.BooleanSupplier;
 public final class LeaseCheckpointer {
   private static final long POLL_INTERVAL_NANOS = 500_000_000L;
   private static final int MAX_CHECKPOINTS_PER_ENTRY = 1_000;
-  private static final int MAX_CHECKPOINT_BYTES = 20;
-  private static final int MAX_HEADER_BYTES = 32;
 
   private final Lessor lessor;
   private final LeadershipCheck leadership;
   private final Proposer proposer;
   private final BooleanSupplier shortLeases;
-  private final int maxPerEntry;
   private final AtomicBoolean inFlight = new AtomicBoolean();
 
   /// @param shortLeases whether all members accept checkpoints of leases whose TTL is at most the
   ///     maximum checkpoint interval
-  /// @param maxEntryBytes the maximum size of a Raft entry that `proposer` accepts
   public LeaseCheckpointer(
-      Lessor lessor,
-      LeadershipCheck leadership,
-      Proposer proposer,
-      BooleanSupplier shortLeases,
-      int maxEntryBytes) {
+      Lessor lessor, LeadershipCheck leadership, Proposer proposer, BooleanSupplier shortLeases) {
     this.lessor = lessor;
     this.leadership = leadership;
     this.proposer = proposer;
     this.shortLeases = shortLeases;
-    this.maxPerEntry =
-        Math.clamp(
-            (maxEntryBytes - MAX_HEADER_BYTES) / MAX_CHECKPOINT_BYTES,
-            1,
-            MAX_CHECKPOINTS_PER_ENTRY);
   }
 
   /// Starts a periodic task on `timers` that proposes the checkpoints that are due. A renewal that
@@ -69,7 +55,7 @@ public final class LeaseCheckpointer {
 
   private void propose() {
     long term = leadership.term();
-    List<Lease> checkpoints = lessor.takeCheckpoints(maxPerEntry);
+    List<Lease> checkpoints = lessor.takeCheckpoints(MAX_CHECKPOINTS_PER_ENTRY);
     if (checkpoints.isEmpty()) {
       inFlight.set(false);
       if (lessor.hasResetsDue()) {
@@ -86,16 +72,16 @@ public final class LeaseCheckpointer {
     }
     var _ =
         proposer.proposeAsLeader(
-            new Command.LeaseCheckpoint(checkpoints),
             InternalRaftRequest.LEASE_CHECKPOINT_FIELD_NUMBER,
-            request.build().toByteArray(),
+            request.build(),
             AuthInfo.NONE,
             term,
             result -> {
               boolean applied = !(result instanceof ApplyResult.Refused);
               lessor.checkpointsCompleted(checkpoints, applied);
               inFlight.set(false);
-              if (applied && (checkpoints.size() == maxPerEntry || lessor.hasResetsDue())) {
+              if (applied
+                  && (checkpoints.size() == MAX_CHECKPOINTS_PER_ENTRY || lessor.hasResetsDue())) {
                 poll();
               }
             });

@@ -3,7 +3,6 @@ package dev.etcdj.core.lease;
 import dev.etcdj.core.consensus.propose.Proposer;
 import dev.etcdj.core.consensus.propose.Timers;
 import dev.etcdj.core.statemachine.auth.AuthInfo;
-import dev.etcdj.core.statemachine.state.Command;
 import dev.etcdj.proto.etcdserverpb.InternalRaftRequest;
 import dev.etcdj.proto.etcdserverpb.LeaseRevokeRequest;
 import java.util.List;
@@ -63,10 +62,9 @@ public final class LeaseExpirer {
     expired.add(overdue.size());
     for (long id : overdue) {
       inFlight.incrementAndGet();
-      byte[] request = LeaseRevokeRequest.newBuilder().setID(id).build().toByteArray();
+      LeaseRevokeRequest request = LeaseRevokeRequest.newBuilder().setID(id).build();
       var _ =
           proposer.proposeAsLeader(
-              new Command.LeaseRevoke(id),
               InternalRaftRequest.LEASE_REVOKE_FIELD_NUMBER,
               request,
               principal.get(),

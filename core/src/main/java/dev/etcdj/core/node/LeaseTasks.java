@@ -62,8 +62,7 @@ final class LeaseTasks {
             machine.lessor(),
             leadership,
             machine.proposer(),
-            () -> checkpoints && peers.allAcceptCheckpoints(),
-            config.requests().maxRequestBytes());
+            () -> checkpoints && peers.allAcceptCheckpoints());
   }
 
   void start(Timers timers) {

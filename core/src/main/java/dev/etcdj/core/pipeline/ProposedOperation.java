@@ -32,14 +32,15 @@ public abstract class ProposedOperation<Q extends MessageLite, R extends ApplyRe
   }
 
   /// Returns the request as a command for the state machine, so that this member need not decode
-  /// its own entry. If this method returns null, the apply loop decodes the entry.
+  /// its own entry. If this method returns null, the apply loop decodes the entry. An operation
+  /// that proposes another message than the request must return null.
   protected @Nullable Command command(Q request) {
     return null;
   }
 
-  /// Returns the bytes to propose. By default they are the request as the client sent it.
-  protected byte[] body(UnaryCall<Q> call) {
-    return call.requestBytes();
+  /// Returns the message to propose. By default it is the client's request.
+  protected MessageLite body(UnaryCall<Q> call) {
+    return call.request();
   }
 
   /// Responds to the call, now or later. Runs on the call's event loop after the entry was applied.
@@ -53,7 +54,7 @@ public abstract class ProposedOperation<Q extends MessageLite, R extends ApplyRe
   /// Proposes `body`. The call is the proposal's callback, so the result arrives in
   /// [UnaryLifecycle#onProposalResult]. Must be called on the call's event loop.
   protected final void propose(
-      Proposer proposer, UnaryCall<Q> call, AuthInfo principal, byte[] body) {
+      Proposer proposer, UnaryCall<Q> call, AuthInfo principal, MessageLite body) {
     call.trackProposal(proposer.propose(command(call.request()), field, body, principal, call));
   }
 

@@ -14,9 +14,6 @@ import dev.etcdj.proto.wire.WireMessage;
 public interface UnaryCall<Q extends MessageLite> extends Call, ProposalCallback, ReadCallback {
   Q request();
 
-  /// The serialized request, as the client sent it.
-  byte[] requestBytes();
-
   /// Returns the identity of the authorized caller. If users or roles have changed since the caller
   /// was authorized, this method first authenticates and authorizes the caller again. Otherwise, a
   /// call that has waited for admission could fail only because its auth revision is outdated.

@@ -39,7 +39,7 @@ public final class UnaryLifecycle<Q extends MessageLite> extends CallLifecycle<U
   private boolean applied;
 
   private @Nullable Q request;
-  private byte @Nullable [] requestBytes;
+  private int requestSize;
   private AuthInfo principal = AuthInfo.NONE;
 
   /// The users and roles that `principal` was checked against.
@@ -73,7 +73,7 @@ public final class UnaryLifecycle<Q extends MessageLite> extends CallLifecycle<U
   /// behalf of another call, start here.
   public void start(Q received, byte @Nullable [] bytes) {
     request = received;
-    requestBytes = bytes;
+    requestSize = bytes != null ? bytes.length : received.getSerializedSize();
     try {
       route = operation.route(received);
       record.received(received, requestSize(), route);
@@ -85,7 +85,6 @@ public final class UnaryLifecycle<Q extends MessageLite> extends CallLifecycle<U
       // Drop the request now. Under overload, refused requests would otherwise fill the heap while
       // their errors wait to be sent.
       request = null;
-      requestBytes = null;
     }
   }
 
@@ -298,13 +297,8 @@ public final class UnaryLifecycle<Q extends MessageLite> extends CallLifecycle<U
     return Objects.requireNonNull(request, "the call has no request");
   }
 
-  @Override
-  public byte[] requestBytes() {
-    return requestBytes != null ? requestBytes : request().toByteArray();
-  }
-
   int requestSize() {
-    return requestBytes != null ? requestBytes.length : request().getSerializedSize();
+    return requestSize;
   }
 
   /// Whether a proposal of this call was applied.

@@ -260,7 +260,7 @@ class LeaseRenewalsTest {
 
   @Test
   void lateKeepAlivesShareTheirResets() {
-    new LeaseCheckpointer(machine.lessor, leadership, machine.proposer, () -> true, 1 << 20)
+    new LeaseCheckpointer(machine.lessor, leadership, machine.proposer, () -> true)
         .start(machine.timers);
     lead();
     for (int id = 1; id <= 100; id++) {
@@ -281,7 +281,7 @@ class LeaseRenewalsTest {
 
   @Test
   void aCheckpointIsResetFirst() {
-    new LeaseCheckpointer(machine.lessor, leadership, machine.proposer, () -> true, 1 << 20)
+    new LeaseCheckpointer(machine.lessor, leadership, machine.proposer, () -> true)
         .start(machine.timers);
     lead();
     grant(1, 1_000);
@@ -310,8 +310,7 @@ class LeaseRenewalsTest {
     Lessor lessor =
         new Lessor(machine.leases, () -> 0, machine.nanos::get, Machine.SECOND, 5 * MINUTE);
     machine.leases.listen(lessor);
-    new LeaseCheckpointer(lessor, leadership, machine.proposer, () -> true, 1 << 20)
-        .start(machine.timers);
+    new LeaseCheckpointer(lessor, leadership, machine.proposer, () -> true).start(machine.timers);
     machine.raft.lead(2);
     lessor.leadershipChanged(machine.raft.view());
     for (int id = 1; id <= 1_500; id++) {

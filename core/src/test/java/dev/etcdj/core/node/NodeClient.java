@@ -27,8 +27,14 @@ import java.util.concurrent.CompletableFuture;
 record NodeClient(NodeServices services, Queue<Runnable> tasks)
     implements CallOrigin, CallExecutor {
   /// Starts a unary call. The future completes with its response or its error.
-  @SuppressWarnings("unchecked")
   <Q extends MessageLite, R> CompletableFuture<R> call(String method, Q request, Parser<R> parser) {
+    return call(method, request, request.toByteArray(), parser);
+  }
+
+  /// The same for a request that was parsed from `bytes`.
+  @SuppressWarnings("unchecked")
+  <Q extends MessageLite, R> CompletableFuture<R> call(
+      String method, Q request, byte[] bytes, Parser<R> parser) {
     CompletableFuture<R> result = new CompletableFuture<>();
     UnaryTransport transport =
         new UnaryTransport() {
@@ -45,7 +51,7 @@ record NodeClient(NodeServices services, Queue<Runnable> tasks)
     var operation = (UnaryOperation<Q>) services.operations().find(method);
     var call = new UnaryLifecycle<>(services.pipeline(), operation, this, transport);
     if (call.admit()) {
-      call.onRequest(request, request.toByteArray());
+      call.onRequest(request, bytes);
     }
     return result.whenComplete((_, _) -> enqueue(call::close));
   }

@@ -62,6 +62,20 @@ class NodeClusterTest {
     }
   }
 
+  /// The bytes stand for any that two parsers read differently, such as a tag with more than 32
+  // bits.
+  @Test
+  void everyMemberAppliesWhatTheProposerHasParsed() {
+    var parsed = PutRequest.newBuilder().setKey(KEY).setValue(VALUE).build();
+    byte[] sent = parsed.toBuilder().setValue(KEY).build().toByteArray();
+    var _ = cluster.connect(2).call("etcdserverpb.KV/Put", parsed, sent, PutResponse.parser());
+    cluster.runFor(1);
+
+    for (long id = 1; id <= 3; id++) {
+      assertEquals(VALUE, range(cluster.connect(id), true).resultNow().getKvs(0).getValue());
+    }
+  }
+
   @Test
   void aLinearizableRangeWaitsUntilItsMemberHasCaughtUp() {
     NodeClient behind = cluster.connect(3);

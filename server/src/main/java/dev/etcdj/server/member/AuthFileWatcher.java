@@ -121,9 +121,7 @@ final class AuthFileWatcher implements AutoCloseable {
   private void propose(int field, MessageLite request) throws InterruptedException {
     BlockingQueue<ApplyResult> result = new LinkedBlockingQueue<>(1);
     var _ =
-        machine
-            .proposer()
-            .propose(null, field, request.toByteArray(), state().memberPrincipal(), result::add);
+        machine.proposer().propose(null, field, request, state().memberPrincipal(), result::add);
     if (result.take() instanceof ApplyResult.Refused(EtcdException error)) {
       throw error;
     }

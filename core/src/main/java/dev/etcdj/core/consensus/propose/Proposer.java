@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
 /// [Waiters] and Raft's proposal queue are bounded: if either is full, the request fails with `too
 /// many requests` and is not proposed.
 public final class Proposer {
-  /// @param maxRequestBytes the maximum size of an encoded entry (KV-118)
+  /// @param maxRequestBytes the maximum size of the entry for a client's request (KV-118)
   /// @param timeoutNanos how long a proposal waits for its result (KV-25)
   public record Limits(int maxRequestBytes, long timeoutNanos, long electionTimeoutNanos) {}
 
@@ -70,18 +70,19 @@ public final class Proposer {
     timers.every(SWEEP_NANOS, this::expire);
   }
 
-  /// Proposes a request that is already serialized.
+  /// Proposes a client's request.
   ///
-  /// @param command the decoded form of `body`, or null to decode it when the entry is applied
+  /// @param command the command that `body` decodes to, or null to decode it when the entry is
+  // applied
   /// @param field the request's field number in `InternalRaftRequest`
   /// @param principal the caller, whose permissions are checked when the entry is applied
   public Proposal propose(
       @Nullable Command command,
       int field,
-      byte[] body,
+      MessageLite body,
       AuthInfo principal,
       ProposalCallback callback) {
-    return propose(command, field, body, principal, 0, callback);
+    return propose(command, field, body, principal, 0, limits.maxRequestBytes(), callback);
   }
 
   /// Proposes a request that this member has decided on as the leader of `term`, such as the
@@ -89,21 +90,17 @@ public final class Proposer {
   /// entry is in the log, because the next leader may have newer information. For example, the next
   /// leader may have renewed the lease.
   public Proposal proposeAsLeader(
-      Command command,
-      int field,
-      byte[] body,
-      AuthInfo principal,
-      long term,
-      ProposalCallback callback) {
-    return propose(command, field, body, principal, term, callback);
+      int field, MessageLite body, AuthInfo principal, long term, ProposalCallback callback) {
+    return propose(null, field, body, principal, term, Integer.MAX_VALUE, callback);
   }
 
   private Proposal propose(
       @Nullable Command command,
       int field,
-      byte[] body,
+      MessageLite body,
       AuthInfo principal,
       long onlyInTerm,
+      int maxBytes,
       ProposalCallback callback) {
     Proposal proposal = new Proposal(waiters, command, callback, nanoClock.getAsLong());
     proposal.onlyInTerm = onlyInTerm;
@@ -113,7 +110,7 @@ public final class Proposer {
     }
     byte[] data = EntryEncoder.encode(field, body, proposal.id, principal);
     proposal.data = data;
-    if (data.length > limits.maxRequestBytes()) {
+    if (data.length > maxBytes) {
       proposal.refuse(RpcError.REQUEST_TOO_LARGE.exception());
     } else if (!raft.propose(Bytes.wrap(data), proposal)) {
       failed.increment();
@@ -124,7 +121,7 @@ public final class Proposer {
 
   /// Proposes a request that comes from this member itself, and therefore carries no user name.
   public Proposal propose(int field, MessageLite request, ProposalCallback callback) {
-    return propose(null, field, request.toByteArray(), AuthInfo.NONE, callback);
+    return propose(null, field, request, AuthInfo.NONE, 0, Integer.MAX_VALUE, callback);
   }
 
   /// Proposes a membership change.

@@ -93,7 +93,7 @@ public final class PasswordOperations {
 
     private void propose(Proposer proposer, UnaryCall<Q> call, AuthInfo principal, String hash) {
       if (!call.hasEnded()) {
-        propose(proposer, call, principal, withHash(call.request(), hash).toByteArray());
+        propose(proposer, call, principal, withHash(call.request(), hash));
       }
     }
   }

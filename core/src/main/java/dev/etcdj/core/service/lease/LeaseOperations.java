@@ -78,12 +78,12 @@ public final class LeaseOperations {
     }
 
     @Override
-    protected byte[] body(UnaryCall<LeaseGrantRequest> call) {
+    protected LeaseGrantRequest body(UnaryCall<LeaseGrantRequest> call) {
       LeaseGrantRequest request = call.request();
       // If the client chose no lease ID, use a new request ID, which is unique in the cluster.
       // Clearing the top bit makes the ID positive (LEASE-11).
       long id = request.getID() != 0 ? request.getID() : ids.next() & Long.MAX_VALUE;
-      return LeaseGrants.decide(id, request.getTTL(), state.leases().minTtlSeconds()).toByteArray();
+      return LeaseGrants.decide(id, request.getTTL(), state.leases().minTtlSeconds());
     }
 
     @Override

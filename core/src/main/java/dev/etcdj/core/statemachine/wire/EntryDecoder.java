@@ -1,9 +1,6 @@
 package dev.etcdj.core.statemachine.wire;
 
 import com.google.protobuf.CodedInputStream;
-import com.google.protobuf.DiscardUnknownFieldsParser;
-import com.google.protobuf.Parser;
-import com.google.protobuf.UnsafeByteOperations;
 import com.google.protobuf.WireFormat;
 import dev.etcdj.core.statemachine.auth.AuthInfo;
 import dev.etcdj.core.statemachine.state.AuthCommand;
@@ -15,16 +12,10 @@ import java.io.IOException;
 
 /// Decodes the data of a normal Raft entry, which is a serialized `InternalRaftRequest`.
 public final class EntryDecoder {
-  /// The recursion limit of the protobuf parser. It is high because only the limit on operations
-  /// per transaction bounds how deeply transactions nest, and each level adds two nested messages.
-  private static final int MAX_DEPTH = 1_000;
-
   private static final EntryHeader NO_HEADER = new EntryHeader(0, 0, AuthInfo.NONE);
 
-  /// A parser that discards unknown protobuf fields. No command needs them, and once parsed they
-  /// take many times their serialized size on the heap.
-  private static final Parser<InternalRaftRequest> PARSER =
-      DiscardUnknownFieldsParser.wrap(InternalRaftRequest.parser());
+  private static final RequestParser<InternalRaftRequest> PARSER =
+      new RequestParser<>(InternalRaftRequest.getDefaultInstance(), RequestParser.MAX_ENTRY_DEPTH);
 
   private EntryDecoder() {}
 
@@ -83,7 +74,7 @@ public final class EntryDecoder {
     if (V2Requests.isV2(data)) {
       return V2Requests.command(data);
     }
-    InternalRaftRequest request = PARSER.parseFrom(input(data));
+    InternalRaftRequest request = PARSER.parse(data);
     if (request.hasPut()) {
       return new Command.Put(Commands.put(request.getPut()));
     } else if (request.hasTxn()) {
@@ -129,14 +120,5 @@ public final class EntryDecoder {
       }
     }
     throw new InvariantViolation("entry holds no command known here");
-  }
-
-  private static CodedInputStream input(byte[] data) {
-    // Wrap the array in a ByteString, so that parsed keys and values are not copied. Protobuf
-    // shares memory only with input that it knows is immutable, and never with a plain array.
-    CodedInputStream in = UnsafeByteOperations.unsafeWrap(data).newCodedInput();
-    in.enableAliasing(true);
-    in.setRecursionLimit(MAX_DEPTH);
-    return in;
   }
 }

@@ -1,6 +1,7 @@
 package dev.etcdj.core.statemachine.wire;
 
 import com.google.protobuf.CodedOutputStream;
+import com.google.protobuf.MessageLite;
 import com.google.protobuf.WireFormat;
 import dev.etcdj.core.statemachine.auth.AuthInfo;
 import dev.etcdj.proto.etcdserverpb.InternalRaftRequest;
@@ -9,20 +10,20 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 
 /// Builds the data of a Raft entry: a serialized `InternalRaftRequest` that wraps one request. The
-/// request's bytes are copied as the client sent them. This member has already parsed those bytes,
-/// so they are known to be valid, and every member decodes the same request from them.
+/// request is serialized again, and the client's bytes are never copied. Parsers differ in what
+/// they accept, such as overlong numbers and deeply nested unknown fields, so those bytes could
+/// mean something else to another member, or stop it.
 public final class EntryEncoder {
   private EntryEncoder() {}
 
   /// @param field the number of the request's field in `InternalRaftRequest`
-  /// @param body the serialized request
   /// @param id the request ID
   /// @param principal the user on whose behalf the request is proposed
-  public static byte[] encode(int field, byte[] body, long id, AuthInfo principal) {
+  public static byte[] encode(int field, MessageLite body, long id, AuthInfo principal) {
     int header = headerSize(id, principal);
     byte[] entry =
         new byte
-            [CodedOutputStream.computeByteArraySize(field, body)
+            [CodedOutputStream.computeMessageSize(field, body)
                 + CodedOutputStream.computeTagSize(InternalRaftRequest.HEADER_FIELD_NUMBER)
                 + CodedOutputStream.computeUInt32SizeNoTag(header)
                 + header];
@@ -31,13 +32,13 @@ public final class EntryEncoder {
       // Write the fields in ascending order of field number, as etcd and generated protobuf code
       // do.
       if (field < InternalRaftRequest.HEADER_FIELD_NUMBER) {
-        out.writeByteArray(field, body);
+        out.writeMessage(field, body);
       }
       out.writeTag(InternalRaftRequest.HEADER_FIELD_NUMBER, WireFormat.WIRETYPE_LENGTH_DELIMITED);
       out.writeUInt32NoTag(header);
       writeHeader(out, id, principal);
       if (field > InternalRaftRequest.HEADER_FIELD_NUMBER) {
-        out.writeByteArray(field, body);
+        out.writeMessage(field, body);
       }
       out.checkNoSpaceLeft();
     } catch (IOException e) {

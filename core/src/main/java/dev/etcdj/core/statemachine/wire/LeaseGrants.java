@@ -56,7 +56,7 @@ public final class LeaseGrants {
       if (WireFormat.getTagFieldNumber(tag) == field) {
         return true;
       }
-      in.skipField(tag);
+      RequestParser.skipField(in, tag);
     }
     return false;
   }

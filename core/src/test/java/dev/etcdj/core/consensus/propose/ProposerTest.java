@@ -16,6 +16,7 @@ import dev.etcdj.core.statemachine.state.ApplyResult;
 import dev.etcdj.core.statemachine.state.Command;
 import dev.etcdj.core.statemachine.wire.Commands;
 import dev.etcdj.proto.etcdserverpb.InternalRaftRequest;
+import dev.etcdj.proto.etcdserverpb.LeaseRevokeRequest;
 import dev.etcdj.proto.etcdserverpb.PutRequest;
 import dev.etcdj.raft.log.Bytes;
 import java.util.ArrayList;
@@ -40,7 +41,7 @@ class ProposerTest {
     return machine.proposer.propose(
         new Command.Put(Commands.put(PUT)),
         InternalRaftRequest.PUT_FIELD_NUMBER,
-        PUT.toByteArray(),
+        PUT,
         AuthInfo.NONE,
         result ->
             answers.add(
@@ -122,12 +123,22 @@ class ProposerTest {
         machine.proposer.propose(
             null,
             InternalRaftRequest.PUT_FIELD_NUMBER,
-            large.toByteArray(),
+            large,
             AuthInfo.NONE,
             result -> answers.add(((ApplyResult.Refused) result).error().text()));
     assertEquals("etcdserver: request is too large", answers.getLast());
     assertEquals(proposed, machine.raft.log.size());
     assertEquals(0, machine.proposer.pending());
+  }
+
+  /// A member that could not publish itself or revoke a lease would run without serving.
+  @Test
+  void theSizeLimitIsNotForTheMembersOwnRequests() {
+    PutRequest large = PUT.toBuilder().setValue(ByteString.copyFrom(new byte[1_572_864])).build();
+    List<ApplyResult> results = new ArrayList<>();
+    var _ = machine.proposer.propose(InternalRaftRequest.PUT_FIELD_NUMBER, large, results::add);
+    machine.run();
+    assertEquals(ApplyResult.Executed.class, results.getFirst().getClass());
   }
 
   @Test
@@ -195,9 +206,8 @@ class ProposerTest {
     machine.raft.hold = true;
     var _ =
         machine.proposer.proposeAsLeader(
-            new Command.LeaseRevoke(7),
             InternalRaftRequest.LEASE_REVOKE_FIELD_NUMBER,
-            new byte[0],
+            LeaseRevokeRequest.newBuilder().setID(7).build(),
             AuthInfo.NONE,
             machine.raft.view().term(),
             result -> answers.add(result.getClass().getSimpleName()));

@@ -49,15 +49,12 @@ class EntryCodecTest {
                 .setHeader(header(id, who))
                 .build()
                 .toByteArray(),
-            EntryEncoder.encode(InternalRaftRequest.PUT_FIELD_NUMBER, PUT.toByteArray(), id, who));
+            EntryEncoder.encode(InternalRaftRequest.PUT_FIELD_NUMBER, PUT, id, who));
         assertEquals(
             header(id, who),
             parsed(
                     EntryEncoder.encode(
-                        InternalRaftRequest.DOWNGRADE_INFO_SET_FIELD_NUMBER,
-                        alarm.toByteArray(),
-                        id,
-                        who))
+                        InternalRaftRequest.DOWNGRADE_INFO_SET_FIELD_NUMBER, alarm, id, who))
                 .getHeader());
       }
     }
@@ -74,16 +71,14 @@ class EntryCodecTest {
   @Test
   void theHeaderComesBack() throws IOException {
     for (AuthInfo who : ASKING) {
-      byte[] entry =
-          EntryEncoder.encode(InternalRaftRequest.PUT_FIELD_NUMBER, PUT.toByteArray(), 42, who);
+      byte[] entry = EntryEncoder.encode(InternalRaftRequest.PUT_FIELD_NUMBER, PUT, 42, who);
       assertEquals(
           new EntryHeader(InternalRaftRequest.PUT_FIELD_NUMBER, 42, who),
           EntryDecoder.header(entry));
       assertInstanceOf(Command.Put.class, EntryDecoder.command(entry));
     }
     byte[] anonymous =
-        EntryEncoder.encode(
-            InternalRaftRequest.PUT_FIELD_NUMBER, PUT.toByteArray(), 42, AuthInfo.NONE);
+        EntryEncoder.encode(InternalRaftRequest.PUT_FIELD_NUMBER, PUT, 42, AuthInfo.NONE);
     assertSame(AuthInfo.NONE, EntryDecoder.header(anonymous).principal());
   }
 
@@ -109,9 +104,7 @@ class EntryCodecTest {
   @Test
   void aDecodedValueIsNotCopiedOutOfItsEntry() throws Exception {
     PutRequest put = PutRequest.newBuilder().setValue(ByteString.copyFromUtf8("#")).build();
-    byte[] entry =
-        EntryEncoder.encode(
-            InternalRaftRequest.PUT_FIELD_NUMBER, put.toByteArray(), 1, AuthInfo.NONE);
+    byte[] entry = EntryEncoder.encode(InternalRaftRequest.PUT_FIELD_NUMBER, put, 1, AuthInfo.NONE);
     Command.Put decoded = (Command.Put) EntryDecoder.command(entry);
 
     Arrays.fill(entry, (byte) 'x');

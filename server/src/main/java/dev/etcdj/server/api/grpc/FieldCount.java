@@ -2,6 +2,7 @@ package dev.etcdj.server.api.grpc;
 
 import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.WireFormat;
+import dev.etcdj.core.statemachine.wire.RequestParser;
 import dev.etcdj.proto.etcdserverpb.RequestOp;
 import dev.etcdj.proto.etcdserverpb.TxnRequest;
 import java.io.IOException;
@@ -39,10 +40,10 @@ final class FieldCount {
     for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
       fields++;
       if (type == Type.FLAT
-          || depth > MethodDescriptors.MAX_DEPTH
+          || depth > RequestParser.MAX_REQUEST_DEPTH
           || WireFormat.getTagWireType(tag) != WireFormat.WIRETYPE_LENGTH_DELIMITED
           || !isKnown(type, WireFormat.getTagFieldNumber(tag))) {
-        in.skipField(tag);
+        RequestParser.skipField(in, tag);
       } else {
         int outer = in.pushLimit(in.readRawVarint32());
         fields += count(in, typeOf(type, WireFormat.getTagFieldNumber(tag)), depth + 1);

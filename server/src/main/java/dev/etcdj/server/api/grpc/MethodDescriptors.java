@@ -1,13 +1,9 @@
 package dev.etcdj.server.api.grpc;
 
-import com.google.protobuf.CodedInputStream;
-import com.google.protobuf.DiscardUnknownFieldsParser;
-import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Message;
 import com.google.protobuf.MessageLite;
-import com.google.protobuf.Parser;
-import com.google.protobuf.UnsafeByteOperations;
 import dev.etcdj.core.refusal.RefusalReason;
+import dev.etcdj.core.statemachine.wire.RequestParser;
 import dev.etcdj.proto.etcdserverpb.TxnRequest;
 import dev.etcdj.proto.wire.WireMessage;
 import dev.etcdj.server.transport.grpcnetty.WireStream;
@@ -21,9 +17,6 @@ import java.io.UncheckedIOException;
 /// Method descriptors with marshallers of our own: requests keep their bytes, responses write
 /// themselves.
 final class MethodDescriptors {
-  /// Deep enough for the deepest transaction that the operation limit allows.
-  static final int MAX_DEPTH = 1_000;
-
   private MethodDescriptors() {}
 
   /// @param name service and method
@@ -31,10 +24,7 @@ final class MethodDescriptors {
   /// @param maxFields a request with more is refused unparsed
   static <Q extends MessageLite> MethodDescriptor<Incoming<Q>, WireMessage> of(
       MethodType type, String name, Q example, long maxFields) {
-    // Unknown fields take many times their length in the heap.
-    @SuppressWarnings("unchecked") // a message's parser parses its own type
-    Parser<Q> parser =
-        (Parser<Q>) DiscardUnknownFieldsParser.wrap(((Message) example).getParserForType());
+    RequestParser<Message> parser = RequestParser.of((Message) example);
     return MethodDescriptor.<Incoming<Q>, WireMessage>newBuilder(
             new Requests<>(parser, example, maxFields), RESPONSES)
         .setType(type)
@@ -56,7 +46,8 @@ final class MethodDescriptors {
         }
       };
 
-  private record Requests<Q extends MessageLite>(Parser<Q> parser, Q example, long maxFields)
+  private record Requests<Q extends MessageLite>(
+      RequestParser<Message> parser, Q example, long maxFields)
       implements MethodDescriptor.Marshaller<Incoming<Q>> {
     @Override
     public InputStream stream(Incoming<Q> value) {
@@ -64,20 +55,15 @@ final class MethodDescriptors {
     }
 
     @Override
+    @SuppressWarnings("unchecked") // The parser returns the type of `example`.
     public Incoming<Q> parse(InputStream stream) {
       byte[] bytes = readAll(stream);
       if (FieldCount.exceeds(bytes, example instanceof TxnRequest, maxFields)) {
         return new Incoming<>(example, bytes, RefusalReason.tooManyFields(maxFields));
       }
-      // Protobuf aliases only the bytes of a ByteString; from a bare array it copies each value.
-      CodedInputStream in = UnsafeByteOperations.unsafeWrap(bytes).newCodedInput();
-      in.enableAliasing(true);
-      in.setRecursionLimit(MAX_DEPTH);
       try {
-        Q message = parser.parseFrom(in);
-        in.checkLastTagWas(0);
-        return new Incoming<>(message, bytes, null);
-      } catch (InvalidProtocolBufferException e) {
+        return new Incoming<>((Q) parser.parse(bytes), bytes, null);
+      } catch (IOException e) {
         // The port answers it, with the text that clients know.
         throw new UncheckedIOException(e);
       }

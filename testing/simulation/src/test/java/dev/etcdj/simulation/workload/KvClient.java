@@ -214,7 +214,7 @@ final class KvClient extends Client {
                   .propose(
                       decoded ? command : null,
                       field,
-                      request.toByteArray(),
+                      request,
                       AuthInfo.NONE,
                       result ->
                           answer.accept(

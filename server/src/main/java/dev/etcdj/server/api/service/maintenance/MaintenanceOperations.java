@@ -284,11 +284,11 @@ public final class MaintenanceOperations {
 
     /// Looks at the action only now: who may not ask is not told what is wrong with it.
     @Override
-    protected byte[] body(UnaryCall<AlarmRequest> call) {
+    protected AlarmRequest body(UnaryCall<AlarmRequest> call) {
       if (call.request().getAction() == AlarmRequest.AlarmAction.UNRECOGNIZED) {
         throw new EtcdException(RpcError.Code.INVALID_ARGUMENT, "etcdserver: unknown alarm action");
       }
-      return call.requestBytes();
+      return call.request();
     }
 
     @Override
