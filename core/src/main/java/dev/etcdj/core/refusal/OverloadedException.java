@@ -16,7 +16,7 @@ public final class OverloadedException extends EtcdException {
   }
 
   OverloadedException(RefusalReason reason, String text) {
-    super(RpcError.REQUEST_TOO_MANY_REQUESTS.code(), text);
+    super(RpcError.Code.RESOURCE_EXHAUSTED, text);
     this.reason = reason;
   }
 
