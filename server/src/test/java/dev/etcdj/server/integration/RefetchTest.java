@@ -2,7 +2,6 @@ package dev.etcdj.server.integration;
 
 import static dev.etcdj.server.integration.DiskCluster.put;
 import static java.nio.charset.StandardCharsets.UTF_8;
-import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -167,9 +166,6 @@ class RefetchTest {
     assertEquals(
         "rwx------", PosixFilePermissions.toString(Files.getPosixFilePermissions(member())));
     expectEverything();
-    // With all members connected, a caller that names no cluster cannot be one of them.
-    TestMember.await(() -> !admitsUnnamedCaller());
-    assertEquals(409, askForStore(1, 0).statusCode());
   }
 
   @Test
@@ -205,21 +201,27 @@ class RefetchTest {
     }
   }
 
-  private boolean admitsUnnamedCaller() {
-    return assertDoesNotThrow(() -> askForStore(0, 0)).statusCode() == 200;
+  private long clusterId() {
+    return cluster.server(0).clusterId();
   }
 
-  /// Names no cluster, like a member of release 0.3 that has lost its WAL.
   private long openCopy() throws Exception {
-    TestMember.await(this::admitsUnnamedCaller);
-    HttpResponse<byte[]> answer = askForStore(1, 0);
+    HttpResponse<byte[]> answer = askForStore(1, clusterId());
     assertEquals(200, answer.statusCode(), new String(answer.body(), UTF_8));
     return ByteBuffer.wrap(answer.body()).getLong();
   }
 
   /// A store of this test is one part.
   private boolean readsCopy(long id) throws Exception {
-    return askForStore(2, 0, id, 0).statusCode() == 200;
+    return askForStore(2, clusterId(), id, 0).statusCode() == 200;
+  }
+
+  @Test
+  void aCallerThatNamesNoClusterGetsNothingAlsoWhileAMemberIsDown() throws Exception {
+    long copy = openCopy();
+    assertEquals(409, askForStore(0, 0).statusCode());
+    assertEquals(409, askForStore(1, 0).statusCode());
+    assertEquals(409, askForStore(2, 0, copy, 0).statusCode());
   }
 
   @Test
@@ -246,8 +248,8 @@ class RefetchTest {
                     .setAlarm(AlarmType.CORRUPT)
                     .build());
     channel.shutdownNow();
-    TestMember.await(this::admitsUnnamedCaller);
-    assertEquals("it is corrupt itself", new String(askForStore(1, 0).body(), UTF_8).strip());
+    assertEquals(
+        "it is corrupt itself", new String(askForStore(1, clusterId()).body(), UTF_8).strip());
   }
 
   @Test

@@ -24,10 +24,9 @@ public record StoreAccess(Membership membership, Connections connections, Audit 
     void peerRequest(String address, String path, OptionalLong bytes);
   }
 
-  /// Checks the cluster's ID, which every request has. Up to release 0.3, a member that has lost
-  /// its WAL sends 0.
+  /// Checks the cluster's ID, which every request has.
   boolean admits(SocketAddress caller, long clusterId) {
-    if (clusterId == membership.clusterId() || (clusterId == 0 && isAnyPeerDisconnected())) {
+    if (clusterId == membership.clusterId()) {
       return true;
     }
     denied(caller);

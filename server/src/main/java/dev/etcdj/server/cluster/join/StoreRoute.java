@@ -31,15 +31,14 @@ import java.util.function.LongSupplier;
 /// (`Refetch`). Each field is a big-endian number of 8 bytes:
 ///
 /// ```
-/// request: 0, cluster or 0                → term
-///          1, cluster or 0, optionally 1  → copy, its bytes, cluster, index, term
-///          2, cluster, copy, offset       → contents from there on, 1 MiB at most
+/// request: 0, cluster                → term
+///          1, cluster, 1             → copy, its bytes, cluster, index, term
+///          2, cluster, copy, offset  → contents from there on, 1 MiB at most
 /// ```
 ///
 /// [StoreAccess] says who is served. Requests 0 and 2 only read, so they are repeatable.
 ///
-/// A copy is a bbolt file, or has the packed format if the request ends with that 1. Release 0.1.0
-/// ignores the 1, so the receiver tells the format by the first bytes.
+/// A copy has the packed format. Release 0.6 sends it only if request 1 ends with that second 1.
 ///
 /// A copy is deleted one to two minutes after its last read. A new copy replaces those that were
 /// read completely and, at [#MAX_COPIES], the least recently read one.
@@ -136,10 +135,9 @@ public final class StoreRoute {
       // No CORRUPT alarm would show that its data differs.
       refuse(answer, "it is a replica");
     } else if (kind == OPEN) {
-      boolean packed = request.remaining() >= Long.BYTES && request.getLong() == PACKED;
       disconnectWait.await(
           access::isAnyPeerDisconnected,
-          () -> open(packed, bytes -> access.copied(call.remote(), bytes), answer),
+          () -> open(bytes -> access.copied(call.remote(), bytes), answer),
           () -> {
             access.denied(call.remote());
             refuse(answer, NOT_A_MEMBER);
@@ -159,7 +157,7 @@ public final class StoreRoute {
 
   /// Proposes a request without effect first. Once it is applied, this member has applied all
   /// earlier entries, including any CORRUPT alarm for itself.
-  private void open(boolean packed, LongConsumer onCopied, PeerCalls.ResponseCallback answer) {
+  private void open(LongConsumer onCopied, PeerCalls.ResponseCallback answer) {
     var _ =
         proposer.propose(
             InternalRaftRequest.ALARM_FIELD_NUMBER,
@@ -170,7 +168,7 @@ public final class StoreRoute {
               } else if (isCorrupt()) {
                 refuse(answer, "it is corrupt itself");
               } else {
-                copy(packed, onCopied, answer);
+                copy(onCopied, answer);
               }
             });
   }
@@ -179,14 +177,14 @@ public final class StoreRoute {
     return state.alarms().isActive(state.membership().self(), AlarmType.CORRUPT);
   }
 
-  private void copy(boolean packed, LongConsumer onCopied, PeerCalls.ResponseCallback answer) {
+  private void copy(LongConsumer onCopied, PeerCalls.ResponseCallback answer) {
     var _ =
         snapshots
             .take()
             .thenApplyAsync(
                 taken -> {
                   evict();
-                  return StoreSnapshot.writeForPeer(folder, taken, state.backend(), packed);
+                  return StoreSnapshot.writeForPeer(folder, taken, state.backend());
                 },
                 task -> Thread.ofPlatform().daemon().name("store-for-peer").start(task))
             .whenComplete(

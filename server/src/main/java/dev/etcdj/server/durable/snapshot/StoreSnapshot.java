@@ -45,16 +45,13 @@ public final class StoreSnapshot implements SnapshotSource {
     }
   }
 
-  /// Writes a copy for another member, then closes the view. Blocks as [#write] does.
+  /// Writes a copy for another member in the [PackedFormat], then closes the view. Blocks as
+  /// [#write] does.
   ///
-  /// @param packed whether that member reads the [PackedFormat]. A bbolt file is not compressed, so
-  ///     it can be many times as large as the store
   /// @throws StorageException when the file would fill the disk, or cannot be written
-  public static StoreSnapshot writeForPeer(
-      Path folder, AppliedSnapshot taken, Backend store, boolean packed) {
+  public static StoreSnapshot writeForPeer(Path folder, AppliedSnapshot taken, Backend store) {
     try (ReadView view = taken.view()) {
-      long needed =
-          SpoolFile.SPARED_BYTES + (packed ? store.sizeInUseBytes() : store.logicalSizeBytes());
+      long needed = SpoolFile.SPARED_BYTES + store.sizeInUseBytes();
       long usable = SpoolFile.usableBytes(folder);
       if (usable < needed) {
         throw new StorageException(
@@ -63,9 +60,7 @@ public final class StoreSnapshot implements SnapshotSource {
             "has no room for a copy of the store: %d bytes free, %d needed"
                 .formatted(usable, needed));
       }
-      return packed
-          ? writePacked(folder, taken.metadata(), view)
-          : write(folder, taken.metadata(), view);
+      return writePacked(folder, taken.metadata(), view);
     }
   }
 

@@ -130,31 +130,27 @@ class PackedSnapshotTest {
   }
 
   @Test
-  void aCopyForAPeerIsPackedIfThePeerReadsThat() throws IOException {
+  void aCopyForAPeerIsPacked() throws IOException {
     put(60);
-    assertArrayEquals(packed(), bytesOf(copyForPeer(backend, true)));
-    assertArrayEquals(bbolt(backend), bytesOf(copyForPeer(backend, false)));
+    assertArrayEquals(packed(), bytesOf(copyForPeer(backend)));
   }
 
   /// Only the sizes are made up: no test can fill a disk.
   @Test
   void aCopyThatWouldFillTheDiskIsRefused() throws IOException {
-    InvocationHandler sizes =
-        (_, method, _) -> method.getName().equals("logicalSizeBytes") ? 1L << 60 : 1L << 10;
-    Backend compressed =
+    InvocationHandler sizes = (_, _, _) -> 1L << 60;
+    Backend huge =
         (Backend)
             Proxy.newProxyInstance(
                 Backend.class.getClassLoader(), new Class<?>[] {Backend.class}, sizes);
-    String said =
-        assertThrows(StorageException.class, () -> copyForPeer(compressed, false)).getMessage();
+    String said = assertThrows(StorageException.class, () -> copyForPeer(huge)).getMessage();
     assertTrue(said.contains("has no room for a copy of the store"), said);
     assertEquals(0, backend.openViews());
-    assertArrayEquals(packed(), bytesOf(copyForPeer(compressed, true)));
   }
 
-  private StoreSnapshot copyForPeer(Backend sizes, boolean packed) {
+  private StoreSnapshot copyForPeer(Backend sizes) {
     var taken = new AppliedSnapshot(STATE, store.openSlicedView());
-    return StoreSnapshot.writeForPeer(folder, taken, sizes, packed);
+    return StoreSnapshot.writeForPeer(folder, taken, sizes);
   }
 
   private void receive(byte[] packed) throws IOException {

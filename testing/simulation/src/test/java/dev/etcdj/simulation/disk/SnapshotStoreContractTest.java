@@ -114,7 +114,9 @@ class SnapshotStoreContractTest {
       SnapshotFiles files = new SnapshotFiles(folder);
       AppliedSnapshot taken = new AppliedSnapshot(Snapshot.EMPTY, leader.read());
       try (StoreSnapshot sent =
-          StoreSnapshot.writeForPeer(folder, taken, leader, kind == Kind.PACKED)) {
+          kind == Kind.PACKED
+              ? StoreSnapshot.writeForPeer(folder, taken, leader)
+              : StoreSnapshot.write(folder, taken.metadata(), taken.view())) {
         files.receive(index, new ByteArrayInputStream(sent.read(0, Integer.MAX_VALUE)), () -> 0);
       }
       return files;
