@@ -19,9 +19,6 @@ public enum RefusalReason {
   /// help.
   SIZE_LIMIT,
 
-  /// Never used. etcd refuses writes while its apply loop is far behind (KV-24), but this server
-  /// makes them wait. The constant remains so that existing dashboards still find its label.
-  APPLY_BACKLOG,
   /// Too many writes are in progress. There are three cases:
   ///
   /// - A write waited to be admitted, and timed out.

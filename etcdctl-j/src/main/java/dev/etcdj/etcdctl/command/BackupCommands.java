@@ -111,8 +111,7 @@ public final class BackupCommands {
   private static String problem(String endpoint, EtcdException error, Session session) {
     if (error.code() == RpcError.Code.UNIMPLEMENTED) {
       return endpoint
-          + " does not have the backup commands: it is etcd, a proxy, or etcd-j before 0.2; use"
-          + " `snapshot save`";
+          + " does not have the backup commands: it is etcd or a proxy; use `snapshot save`";
     }
     String text = ErrorText.of(error);
     session.explain(endpoint, text);

@@ -42,7 +42,7 @@ public final class JoinMessages {
   /// @param id the member ID; for an empty member, the random ID under which it would join
   /// @param size the wanted size that the member read last, or [WantedSize#UNKNOWN]
   /// @param cluster null if the member is empty
-  /// @param exclusion null if the member has data or no such proof, and from releases before 0.6
+  /// @param exclusion null if the member has data or no such proof
   record Status(
       Sender sender,
       long id,
@@ -74,9 +74,8 @@ public final class JoinMessages {
   ///
   /// @param leader 0 if unknown
   /// @param positions the listed members that belong to the cluster
-  /// @param revision 0 from release 0.1
   /// @param yields the member has given way to another cluster, and serves no clients
-  /// @param dataDir for the commands in other members' logs; null from release 0.1
+  /// @param dataDir for the commands in other members' logs
   record ClusterView(
       long id,
       long leader,
@@ -85,9 +84,10 @@ public final class JoinMessages {
       List<Position> positions,
       long revision,
       boolean yields,
-      @Nullable String dataDir) {
+      String dataDir) {
     ClusterView {
       positions = List.copyOf(positions);
+      requireNonNull(dataDir);
     }
 
     List<Position> voters() {

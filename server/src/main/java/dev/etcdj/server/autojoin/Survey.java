@@ -115,12 +115,11 @@ final class Survey {
   }
 
   /// The member with the most data, and the first in the list among equals. The revision comes
-  /// first, because a recovery raises it but may lower the index. Release 0.1 reports none.
+  /// first, because a recovery raises it but may lower the index.
   private static Holder best(List<Holder> members) {
-    boolean revisions = members.stream().allMatch(member -> member.view.revision() != 0);
     return members.stream()
         .max(
-            Comparator.<Holder>comparingLong(member -> revisions ? member.view.revision() : 0)
+            Comparator.<Holder>comparingLong(member -> member.view.revision())
                 .thenComparingLong(member -> member.view.committed())
                 .thenComparingInt(member -> -member.index))
         .orElseThrow();
@@ -189,7 +188,6 @@ final class Survey {
   /// The revisions of two clusters can be compared only if one may descend from the other.
   private boolean isLater(Side one, Side other) {
     return (hasBackup || one.newest.id() == other.newest.id())
-        && other.newest.revision() != 0
         && RecoveryRevision.isLater(one.newest.revision(), other.newest.revision());
   }
 
@@ -376,8 +374,7 @@ final class Survey {
             .formatted(backupRevision, revision);
   }
 
-  private String command(OperatorRequest request, Holder holder) {
-    String dataDir = holder.view.dataDir();
-    return request.command(dataDir == null ? String.valueOf(self.view.dataDir()) : dataDir);
+  private static String command(OperatorRequest request, Holder holder) {
+    return request.command(holder.view.dataDir());
   }
 }

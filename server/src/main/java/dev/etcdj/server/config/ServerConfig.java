@@ -34,45 +34,6 @@ public record ServerConfig(
     LogConfig logs,
     BackupConfig backup) {
 
-  /// Settings without backup.
-  ///
-  /// @deprecated Use [#builder].
-  @Deprecated
-  public ServerConfig(
-      IdentityConfig identity,
-      ClusterConfig cluster,
-      TimingConfig timing,
-      StorageConfig storage,
-      CompactionConfig compaction,
-      CorruptionConfig corruption,
-      ListenConfig clients,
-      ListenConfig peers,
-      GrpcConfig grpc,
-      HttpConfig http,
-      AuthConfig auth,
-      FeaturesConfig features,
-      LimitsConfig limits,
-      TracingConfig tracing,
-      LogConfig logs) {
-    this(
-        identity,
-        cluster,
-        timing,
-        storage,
-        compaction,
-        corruption,
-        clients,
-        peers,
-        grpc,
-        http,
-        auth,
-        features,
-        limits,
-        tracing,
-        logs,
-        BackupConfig.OFF);
-  }
-
   /// Settings with etcd's defaults, to be changed group by group.
   public static Builder builder() {
     return new Builder();

@@ -1,11 +1,8 @@
 package dev.etcdj.server.config;
 
-import java.net.InetAddress;
 import java.net.URI;
 import java.net.URISyntaxException;
-import java.net.UnknownHostException;
 import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.regex.Matcher;
@@ -105,31 +102,6 @@ public final class Urls {
       return Integer.parseInt(address.group("port"));
     } catch (NumberFormatException tooLong) {
       return Integer.MAX_VALUE;
-    }
-  }
-
-  /// Returns the URLs with each host name replaced by its first address. A name that does not
-  /// resolve stays as it is. Blocks for the DNS lookups.
-  ///
-  /// @deprecated the server does not use this method; resolve names with [InetAddress]
-  @Deprecated
-  public static Set<String> resolved(List<String> urls) {
-    Set<String> resolved = new HashSet<>();
-    for (String text : urls) {
-      URI url = URI.create(text);
-      resolved.add(url.getScheme() + "://" + resolvedAuthority(url));
-    }
-    return resolved;
-  }
-
-  private static String resolvedAuthority(URI url) {
-    if (!url.getScheme().startsWith("http")) {
-      return url.getRawAuthority();
-    }
-    try {
-      return InetAddress.getByName(host(url)).getHostAddress() + ":" + port(url, 0);
-    } catch (UnknownHostException e) {
-      return url.getRawAuthority();
     }
   }
 

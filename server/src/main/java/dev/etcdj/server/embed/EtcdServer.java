@@ -61,18 +61,6 @@ public final class EtcdServer implements AutoCloseable {
         () -> {});
   }
 
-  /// Starts a member whose clock and storage may be others than the JVM's.
-  ///
-  /// @throws StartException as the shorter form
-  /// @deprecated It exposes internal types. Use [#builder], which keeps the data in memory unless
-  ///     it gets a folder, with [EtcdServerBuilder#clock] and [EtcdServerBuilder#settings].
-  @Deprecated
-  public static EtcdServer start(ServerConfig config, RunningMember.Seams seams)
-      throws StartException {
-    return new EtcdServer(
-        config, RunningMember.start(config, seams.nanoClock(), seams.storage()), () -> {});
-  }
-
   /// Completed once clients are served; exceptionally when the member failed or was closed before.
   public CompletableFuture<Void> ready() {
     return member.ready();

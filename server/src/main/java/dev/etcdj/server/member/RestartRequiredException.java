@@ -1,6 +1,5 @@
 package dev.etcdj.server.member;
 
-import dev.etcdj.server.config.ServerConfig;
 
 /// Tells a program that embeds a member that the member has stopped on purpose, as it may with
 /// `--auto-join`. It is never thrown. The program closes the member and starts it again.
@@ -9,10 +8,5 @@ public final class RestartRequiredException extends IllegalStateException {
 
   RestartRequiredException(String reason) {
     super(reason);
-  }
-
-  /// The settings for the next start, which are `usual`: the data directory has all the rest.
-  public ServerConfig nextConfig(ServerConfig usual) {
-    return usual;
   }
 }

@@ -19,7 +19,6 @@ import dev.etcdj.server.durable.MarkerFile;
 import dev.etcdj.server.durable.MemberStorage;
 import dev.etcdj.server.durable.StartException;
 import dev.etcdj.server.durable.convert.DirectoryExport;
-import dev.etcdj.server.durable.convert.DirectoryImport;
 import dev.etcdj.server.observability.metrics.Metrics;
 import dev.etcdj.server.transport.http.ListenPoint;
 import dev.etcdj.wal.io.RealFileStore;
@@ -57,17 +56,6 @@ public final class RunningMember implements AutoCloseable {
   // Set before `start` returns; null without `--auth-file`.
   private @Nullable AuthFileWatcher authFile;
 
-  /// The clock and the storage of a member.
-  ///
-  /// @param nanoClock monotonic
-  /// @deprecated It exposes internal types. `EtcdServer.builder()` offers a movable clock and
-  ///     storage in memory.
-  @Deprecated
-  public record Seams(LongSupplier nanoClock, StorageOpener storage) {
-    /// The JVM's clock, and the disk at [ServerConfig#storage].
-    public static final Seams REAL = new Seams(SYSTEM_CLOCK, DirectoryImport::open);
-  }
-
   /// Opens a member's WAL and store.
   @FunctionalInterface
   public interface StorageOpener {
@@ -80,12 +68,6 @@ public final class RunningMember implements AutoCloseable {
         long logBytes,
         MemberStorage.Joining cluster)
         throws StartException;
-  }
-
-  /// @deprecated Use `EtcdServer.builder()`.
-  @Deprecated
-  public static RunningMember start(ServerConfig config, Seams seams) throws StartException {
-    return start(config, seams.nanoClock(), seams.storage());
   }
 
   /// Starts a member. Returns once its threads run; clients are served when [#ready] says so. With

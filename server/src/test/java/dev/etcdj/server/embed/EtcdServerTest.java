@@ -13,7 +13,6 @@ import dev.etcdj.proto.etcdserverpb.RangeRequest;
 import dev.etcdj.server.config.ServerConfig;
 import dev.etcdj.server.durable.MemberStorage;
 import dev.etcdj.server.durable.StartException;
-import dev.etcdj.server.member.RunningMember.Seams;
 import dev.etcdj.testkit.FreePorts;
 import io.grpc.ManagedChannel;
 import io.grpc.netty.NettyChannelBuilder;
@@ -33,7 +32,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Guarantees what an embedding program relies on, with the real clock and disk.
-@SuppressWarnings("deprecation") // Seams must keep working.
 class EtcdServerTest {
   private static final URI ANY_PORT = URI.create("http://127.0.0.1:0");
   private static final ByteString KEY = ByteString.copyFromUtf8("k");
@@ -112,7 +110,7 @@ class EtcdServerTest {
 
   @Test
   void closingBeforeItServesEndsTheWait() throws Exception {
-    EtcdServer server = EtcdServer.start(config(ANY_PORT), new Seams(() -> 0, MemberStorage::open));
+    EtcdServer server = TestServers.start(config(ANY_PORT), () -> 0, MemberStorage::open);
     CompletableFuture<Void> ready = server.ready();
     assertThrows(TimeoutException.class, () -> ready.get(50, TimeUnit.MILLISECONDS));
     assertEquals(List.of(), server.clientAddresses());
@@ -124,15 +122,14 @@ class EtcdServerTest {
   void aFailureIsTold() throws Exception {
     CompletableFuture<MemberStorage> opened = new CompletableFuture<>();
     try (EtcdServer server =
-        EtcdServer.start(
+        TestServers.start(
             config(ANY_PORT),
-            new Seams(
-                System::nanoTime,
-                (config, backend, logBytes, cluster) -> {
-                  MemberStorage storage = MemberStorage.open(config, backend, logBytes, cluster);
-                  opened.complete(storage);
-                  return storage;
-                }))) {
+            System::nanoTime,
+            (config, backend, logBytes, cluster) -> {
+              MemberStorage storage = MemberStorage.open(config, backend, logBytes, cluster);
+              opened.complete(storage);
+              return storage;
+            })) {
       server.ready().get(20, TimeUnit.SECONDS);
       // The log is closed under the member: the next write to it fails.
       opened.join().log().wal().close();

@@ -18,7 +18,6 @@ import dev.etcdj.proto.etcdserverpb.RangeRequest;
 import dev.etcdj.server.config.ServerConfig;
 import dev.etcdj.server.durable.MemoryDisk;
 import dev.etcdj.server.durable.StartException;
-import dev.etcdj.server.member.RunningMember.Seams;
 import io.grpc.ManagedChannel;
 import io.grpc.StatusRuntimeException;
 import io.grpc.netty.NettyChannelBuilder;
@@ -46,7 +45,6 @@ import org.junit.jupiter.api.io.TempDir;
 
 /// Guarantees of members that are started without settings: they serve when they are started, leave
 /// nothing behind, and follow a clock that a test moves.
-@SuppressWarnings("deprecation") // Seams must keep working.
 class MemoryMemberTest {
   private static final int MEMBERS = 100;
 
@@ -135,7 +133,7 @@ class MemoryMemberTest {
               .storage(storage -> storage.dataDir(disk.folder()))
               .timing(timing -> timing.heartbeatMillis(5_000).electionMillis(50_000))
               .build();
-      try (EtcdServer server = EtcdServer.start(config, new Seams(nanos::get, disk::open))) {
+      try (EtcdServer server = TestServers.start(config, nanos::get, disk::open)) {
         while (!server.isLeader() && nanos.get() < config.timing().heartbeatNanos()) {
           nanos.addAndGet(1_000_000);
           Thread.sleep(2);

@@ -280,11 +280,11 @@ class AutoJoinTest {
     setSize(3);
     start("m1", "m2");
 
-    var restart = assertInstanceOf(RestartRequiredException.class, member("m0").failure().get());
+    assertInstanceOf(RestartRequiredException.class, member("m0").failure().get());
     member("m0").close();
     URI probes = URI.create("http://127.0.0.1:" + port);
     settings = all -> all.http(c -> c.metricsUrls(List.of(probes)));
-    members.put("m0", EtcdServer.start(restart.nextConfig(config("m0"))));
+    members.put("m0", EtcdServer.start(config("m0")));
 
     // It keeps its data and its quorum, but a Service must not send clients to it.
     while (!probe(probes.resolve("/health")).body().contains("client ports do not serve")) {
@@ -421,9 +421,9 @@ class AutoJoinTest {
 
   private EtcdServer restartOnRequest(String name, EtcdServer server) throws Exception {
     members.put(name, server);
-    var restart = assertInstanceOf(RestartRequiredException.class, server.failure().get());
+    assertInstanceOf(RestartRequiredException.class, server.failure().get());
     server.close();
-    return serve(name, restart.nextConfig(config(name)));
+    return serve(name, config(name));
   }
 
   private void requestRecovery(String name) throws StartException {

@@ -13,7 +13,7 @@ import dev.etcdj.proto.etcdserverpb.SnapshotRequest;
 import dev.etcdj.proto.etcdserverpb.SnapshotResponse;
 import dev.etcdj.server.durable.MemberStorage;
 import dev.etcdj.server.embed.EtcdServer;
-import dev.etcdj.server.member.RunningMember;
+import dev.etcdj.server.embed.TestServers;
 import dev.etcdj.testkit.FreePorts;
 import io.grpc.ManagedChannel;
 import io.grpc.Status;
@@ -32,7 +32,6 @@ import org.junit.jupiter.api.io.TempDir;
 
 /// Guarantee: receivers that stand still do not keep others from their backups for good. Method: a
 /// member on disk whose clock can jump, and as many such receivers as it has places.
-@SuppressWarnings("deprecation") // Seams must keep working.
 class StalledBackupTest {
   /// Four may run, and eight more may pause.
   private static final int PLACES = 12;
@@ -40,10 +39,9 @@ class StalledBackupTest {
   @Test
   void receiversThatTakeNothingLoseTheirPlaces(@TempDir Path folder) throws Exception {
     AtomicLong skipped = new AtomicLong();
-    var seams =
-        new RunningMember.Seams(() -> System.nanoTime() + skipped.get(), MemberStorage::open);
     var config = UnlistedMembers.config(folder, FreePorts.next(), _ -> {});
-    try (EtcdServer server = EtcdServer.start(config, seams)) {
+    try (EtcdServer server =
+        TestServers.start(config, () -> System.nanoTime() + skipped.get(), MemberStorage::open)) {
       server.ready().get(20, TimeUnit.SECONDS);
       ManagedChannel channel =
           NettyChannelBuilder.forAddress(server.clientAddresses().getFirst())

@@ -15,7 +15,7 @@ import dev.etcdj.server.durable.StartException;
 import dev.etcdj.server.durable.snapshot.SnapshotFiles;
 import dev.etcdj.server.durable.snapshot.SnapshotInstall;
 import dev.etcdj.server.embed.EtcdServer;
-import dev.etcdj.server.member.RunningMember.Seams;
+import dev.etcdj.server.embed.TestServers;
 import dev.etcdj.server.membership.MemberRemovedException;
 import dev.etcdj.testkit.FreePorts;
 import dev.etcdj.wal.WalConfig;
@@ -39,7 +39,6 @@ import org.slf4j.LoggerFactory;
 
 /// An [EtcdServer] on loopback ports whose log and store are in memory. Once it serves, its clock
 /// stands still unless the test moves it.
-@SuppressWarnings("deprecation") // Seams must keep working.
 public final class TestMember implements AutoCloseable {
   static {
     ((Logger) LoggerFactory.getLogger(Logger.ROOT_LOGGER_NAME)).setLevel(Level.WARN);
@@ -79,12 +78,11 @@ public final class TestMember implements AutoCloseable {
     List<EtcdServer> servers = new ArrayList<>();
     for (String name : peers.keySet()) {
       servers.add(
-          EtcdServer.start(
+          TestServers.start(
               config(name, peers, ClusterConfig.State.NEW),
-              new Seams(
-                  nanos::get,
-                  (config, backend, logBytes, _) ->
-                      inMemory(config, backend, logBytes, InitialCluster.of(config)))));
+              nanos::get,
+              (config, backend, logBytes, _) ->
+                  inMemory(config, backend, logBytes, InitialCluster.of(config))));
     }
     await(
         () -> {
@@ -113,12 +111,11 @@ public final class TestMember implements AutoCloseable {
           member.getPeerURLsList().stream().map(URI::create).toList());
     }
     EtcdServer joined =
-        EtcdServer.start(
+        TestServers.start(
             config(name, peers, ClusterConfig.State.EXISTING),
-            new Seams(
-                nanos::get,
-                (config, backend, logBytes, cluster) ->
-                    inMemory(config, backend, logBytes, cluster.join(config))));
+            nanos::get,
+            (config, backend, logBytes, cluster) ->
+                inMemory(config, backend, logBytes, cluster.join(config)));
     joined.ready().get(20, TimeUnit.SECONDS);
     return new TestMember(joined, nanos);
   }

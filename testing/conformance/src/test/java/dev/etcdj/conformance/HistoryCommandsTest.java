@@ -99,8 +99,7 @@ class HistoryCommandsTest {
   }
 
   /// Only the WAL is in memory, where the test decides how long an fsync takes.
-  @SuppressWarnings("deprecation")
-  private EtcdServer start() throws Exception {
+  private RunningMember start() throws Exception {
     List<URI> anyPort = List.of(URI.create("http://127.0.0.1:0"));
     ServerConfig settings =
         ServerConfig.builder()
@@ -124,10 +123,10 @@ class HistoryCommandsTest {
               store,
               new SnapshotInstall(store, new SnapshotFiles(dir.snap()), () -> {}));
         };
-    EtcdServer server = EtcdServer.start(settings, new RunningMember.Seams(clock, opener));
-    server.ready().get(PATIENCE.toSeconds(), TimeUnit.SECONDS);
-    endpoint = server.endpoint();
-    return server;
+    RunningMember member = RunningMember.start(settings, clock, opener);
+    member.ready().get(PATIENCE.toSeconds(), TimeUnit.SECONDS);
+    endpoint = "http://127.0.0.1:" + member.clientAddresses().getFirst().getPort();
+    return member;
   }
 
   private ManagedChannel connect() {
@@ -220,7 +219,7 @@ class HistoryCommandsTest {
 
   @Test
   void fiveCulpritsAreNamedTenMinutesLater() throws Exception {
-    try (EtcdServer _ = start()) {
+    try (RunningMember _ = start()) {
       await("The history of default", () -> run(DOCTOR));
       assertEquals(
           "last: 0 writes, 0 reads",
@@ -230,7 +229,7 @@ class HistoryCommandsTest {
       assertCulpritsAreNamed();
       assertFalse(run(DOCTOR + " --since 5m").contains("/app/hot"));
     }
-    try (EtcdServer _ = start()) {
+    try (RunningMember _ = start()) {
       await("The history of default", () -> run(DOCTOR));
       assertCulpritsAreNamed();
       await(
@@ -243,7 +242,7 @@ class HistoryCommandsTest {
   void lostKeysAreToldWithTheirUndoAlsoAfterARestart() throws Exception {
     String told =
         "(?s)120 of the 120 keys under /orders/ were deleted.*The client was 127.0.0.1:.*Undo: etcdutl-j undo --revision 121 --through-revision \\d+ --last-values '?/orders/";
-    try (EtcdServer _ = start()) {
+    try (RunningMember _ = start()) {
       ManagedChannel writer = connect();
       for (int i = 0; i < 120; i++) {
         KVGrpc.newBlockingStub(writer).put(put("/orders/" + i, 1));
@@ -253,7 +252,7 @@ class HistoryCommandsTest {
       await(told, () -> run(DOCTOR));
       pass(Duration.ofMinutes(10));
     }
-    try (EtcdServer _ = start()) {
+    try (RunningMember _ = start()) {
       await(told, () -> run(DOCTOR));
       assertFalse(run(DOCTOR + " --since 5m").contains("were deleted"));
     }

@@ -89,8 +89,6 @@ public final class MemoryBudget {
     bytes.put("proposals", proposalBytes());
     bytes.put("raft_log", raftLogBytes());
     bytes.put("memtable", memtableBytes());
-    // Deprecated: no such cache exists, but programs may select this series.
-    bytes.put("recent_values", 0L);
     bytes.put("accounting", accountingBytes());
     bytes.put("backup", backupBytes());
     return bytes;

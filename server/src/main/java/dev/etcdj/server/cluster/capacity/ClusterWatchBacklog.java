@@ -20,7 +20,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.BiConsumer;
-import java.util.function.Function;
 import java.util.function.LongSupplier;
 
 /// Shares the [Backlog]s between members. A member's watchers receive the events of all writes, so
@@ -32,10 +31,6 @@ import java.util.function.LongSupplier;
 public final class ClusterWatchBacklog {
   /// Where members receive reports.
   static final String PATH = "/members/watch-positions";
-
-  /// Where members of earlier releases report: the two ids, and the age of the backlog in
-  /// nanoseconds. Nothing is sent there, because such a member would refuse writes.
-  static final String AGE_PATH = "/members/watch-backlog";
 
   /// A call that times out loses its connection, and an overloaded member has no CPU to spare for
   /// TLS handshakes. So a report gets much time, and only one is in flight to each member. A member
@@ -124,19 +119,11 @@ public final class ClusterWatchBacklog {
   /// @param received gets the id and the backlogs of a member
   public void serve(
       BiConsumer<String, PeerCalls.Handler> routes, BiConsumer<Long, List<Backlog>> received) {
-    routes.accept(PATH, (body, to) -> receive(body, ClusterWatchBacklog::decode, received, to));
-    routes.accept(
-        AGE_PATH, (body, to) -> receive(body, ClusterWatchBacklog::decodeAge, received, to));
-  }
-
-  /// A report on [#AGE_PATH] names no keys and no revision, so it covers all of them.
-  private static List<Backlog> decodeAge(ByteBuffer body) {
-    return body.getLong() > 0 ? List.of(new Backlog(ByteString.EMPTY, 0, 1)) : List.of();
+    routes.accept(PATH, (body, to) -> receive(body, received, to));
   }
 
   private void receive(
       byte[] request,
-      Function<ByteBuffer, List<Backlog>> decoder,
       BiConsumer<Long, List<Backlog>> received,
       PeerCalls.ResponseCallback response) {
     ByteBuffer body = ByteBuffer.wrap(request);
@@ -144,7 +131,7 @@ public final class ClusterWatchBacklog {
     try {
       boolean ours = body.getLong() == membership.clusterId();
       long from = body.getLong();
-      List<Backlog> backlogs = decoder.apply(body);
+      List<Backlog> backlogs = decode(body);
       if (ours && membership.member(from) != null && !body.hasRemaining()) {
         received.accept(from, backlogs);
         status = 200;

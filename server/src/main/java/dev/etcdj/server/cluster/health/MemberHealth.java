@@ -111,10 +111,9 @@ public final class MemberHealth implements Connections, ServingState {
     var _ = timers.every(PERIOD_NANOS, this::check);
   }
 
-  /// Passes the path and the handler of each route on which members ask for this one's state.
+  /// Passes the path and the handler of the route on which members ask for this one's state.
   public void addPeerRoutes(BiConsumer<String, PeerCalls.Handler> routes) {
     routes.accept(PATH, this::serve);
-    new ReleasedRoutes(calls, this::ownState, faults.electionNanos).addTo(routes);
   }
 
   /// Runs `listener` after each periodic check, on the timers' thread.

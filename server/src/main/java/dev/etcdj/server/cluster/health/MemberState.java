@@ -8,9 +8,8 @@ import org.jspecify.annotations.Nullable;
 /// What a member tells the others about itself, on [MemberHealth#PATH].
 ///
 /// ```
-/// response = fitness, applied index                               0.4.0 sends only these
-///            priority, longest wait, fault-free time, time with room, index share, checkpoints,
-///            1 for a replica
+/// response = fitness, applied index, priority, longest wait, fault-free time, time with room,
+///            index share, checkpoints, 1 for a replica
 /// ```
 ///
 /// Each field has 8 bytes, big-endian. A reader ignores what follows.
@@ -30,7 +29,7 @@ public record MemberState(
 
   /// What runs there.
   public enum Kind {
-    /// etcd, or a release before 0.5.0. It applies an added learner by its own `--max-learners`.
+    /// etcd, which applies an added learner by its own `--max-learners`.
     OTHER_PROGRAM,
     MEMBER,
     REPLICA
@@ -39,9 +38,16 @@ public record MemberState(
   /// In place of the priority of a member that is corrupt or cannot serve.
   public static final int CANNOT_LEAD = -1;
 
-  /// etcd has none of the routes. It exits when its disk is full.
+  /// etcd lacks the route. It exits when its disk is full.
   static final MemberState ETCD =
-      ofOtherProgram(Fitness.HEALTHY, Long.MAX_VALUE, TimingConfig.DEFAULT_LEADER_PRIORITY, null);
+      new MemberState(
+          Fitness.HEALTHY,
+          Long.MAX_VALUE,
+          TimingConfig.DEFAULT_LEADER_PRIORITY,
+          null,
+          Long.MAX_VALUE,
+          false,
+          Kind.OTHER_PROGRAM);
 
   private static final int BYTES = 9 * Long.BYTES;
 
@@ -51,12 +57,6 @@ public record MemberState(
   /// @param faultFreeNanos for how long they have not been slow, stalled or full
   /// @param roomNanos for how long they have not been full
   public record Disk(long longestWaitNanos, long faultFreeNanos, long roomNanos) {}
-
-  static MemberState ofOtherProgram(
-      Fitness fitness, long appliedIndex, int priority, @Nullable Disk disk) {
-    return new MemberState(
-        fitness, appliedIndex, priority, disk, Long.MAX_VALUE, false, Kind.OTHER_PROGRAM);
-  }
 
   /// Returns null if the response lacks a field.
   static @Nullable MemberState decode(ByteBuffer in) {
@@ -73,8 +73,9 @@ public record MemberState(
         in.getLong() == 1 ? Kind.REPLICA : Kind.MEMBER);
   }
 
+  /// Encodes this member's own state, which always has a disk.
   byte[] encode() {
-    Disk own = ownDisk();
+    Disk own = Objects.requireNonNull(disk);
     return ByteBuffer.allocate(BYTES)
         .putLong(fitness.code)
         .putLong(appliedIndex)
@@ -86,11 +87,6 @@ public record MemberState(
         .putLong(acceptsCheckpoints ? 1 : 0)
         .putLong(kind == Kind.REPLICA ? 1 : 0)
         .array();
-  }
-
-  /// For this member's own state, which always has one.
-  Disk ownDisk() {
-    return Objects.requireNonNull(disk);
   }
 
   MemberState with(Fitness other) {

@@ -125,22 +125,10 @@ public final class PeerStates {
 
     private void responded(Reply reply) {
       switch (reply) {
-        case Served(ByteBuffer body) when body.remaining() == 2 * Long.BYTES ->
-            askReleased(Fitness.ofCode(body.getLong()));
         case Served(ByteBuffer body) -> end(MemberState.decode(body));
-        case Unsupported _ -> askReleased(Fitness.HEALTHY);
+        case Unsupported _ -> end(MemberState.ETCD);
         case Failed _ -> end(null);
       }
-    }
-
-    /// Releases 0.2 to 0.4 tell about their priority and their disks on a route of their own.
-    private void askReleased(Fitness told) {
-      calls.query(
-          member,
-          ReleasedRoutes.DISK,
-          List.of(required),
-          faults.stallNanos,
-          reply -> end(ReleasedRoutes.stateOf(reply, told, required, faults)));
     }
 
     private void end(@Nullable MemberState state) {

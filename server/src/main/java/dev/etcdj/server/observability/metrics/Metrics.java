@@ -83,7 +83,6 @@ public final class Metrics implements HealthCounts, AutoCloseable {
     connections = new ConnectionMetrics(registry);
     new ProcessMetrics(registry);
     addFacts(about);
-    addConstants();
     scrapes =
         registry
             .counters(
@@ -144,23 +143,6 @@ public final class Metrics implements HealthCounts, AutoCloseable {
               String stage = slash < 0 ? "" : feature.substring(slash + 1);
               features.with(name, stage).set(enabled ? 1 : 0);
             });
-  }
-
-  /// Names that dashboards and tests expect of a server and that have nothing behind them here:
-  /// the gRPC proxy's and the v2 store's, which are not built.
-  private void addConstants() {
-    registry.gauge("etcd_grpc_proxy_cache_hits_total", "Total number of cache hits");
-    registry.gauge("etcd_grpc_proxy_cache_keys_total", "Total number of keys/ranges cached");
-    registry.gauge("etcd_grpc_proxy_cache_misses_total", "Total number of cache misses");
-    registry.counter(
-        "etcd_grpc_proxy_events_coalescing_total", "Total number of events coalescing");
-    registry.gauge(
-        "etcd_grpc_proxy_watchers_coalescing_total", "Total number of current watchers coalescing");
-    registry.counter("etcd_debugging_store_expires_total", "Total number of expired keys.");
-    registry.counter(
-        "etcd_debugging_store_watch_requests_total",
-        "Total number of incoming watch requests (new or reestablished).");
-    registry.gauge("etcd_debugging_store_watchers", "Count of currently active watchers.");
   }
 
   /// What `docs/metrics.md` lists.

@@ -193,8 +193,7 @@ public final class ServerMetrics {
     memoryShareBytes =
         registry.gauges(
             "etcdj_server_memory_share_bytes",
-            "The most memory that each use may take. Most uses share one pool."
-                + " The share recent_values is deprecated, and always 0.",
+            "The most memory that each use may take. Most uses share one pool.",
             "share");
     memoryPoolFreeBytes =
         registry.gauge(

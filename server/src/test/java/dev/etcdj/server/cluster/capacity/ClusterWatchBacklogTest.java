@@ -7,7 +7,6 @@ import dev.etcdj.core.consensus.peer.PeerCalls;
 import dev.etcdj.core.membership.Member;
 import dev.etcdj.core.membership.Membership;
 import dev.etcdj.server.admission.Backlog;
-import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.Arrays;
 import java.util.HashMap;
@@ -16,8 +15,8 @@ import java.util.Map;
 import java.util.Queue;
 import org.junit.jupiter.api.Test;
 
-/// Guarantee: the latest backlogs of one member reach the others, and members of earlier releases
-/// and of etcd are neither troubled nor ignored.
+/// Guarantee: the latest backlogs of one member reach the others, and members of etcd are not
+/// troubled with them.
 class ClusterWatchBacklogTest {
   private static final List<Backlog> BACKLOGS =
       List.of(
@@ -119,15 +118,6 @@ class ClusterWatchBacklogTest {
     nanos += ClusterWatchBacklog.CALL_TIMEOUT_NANOS + 1;
     first.report(BACKLOGS);
     assertEquals(1, calls.size());
-  }
-
-  @Test
-  void theReportOfAnEarlierReleaseCoversAllKeys() {
-    ByteBuffer report = ByteBuffer.allocate(24).putLong(7).putLong(1).putLong(300_000_000);
-    assertEquals(200, post("/members/watch-backlog", report.array()));
-    assertEquals(Map.of(1L, List.of(new Backlog(ByteString.EMPTY, 0, 1))), received);
-    assertEquals(200, post("/members/watch-backlog", report.putLong(16, 0).array()));
-    assertEquals(Map.of(1L, List.of()), received);
   }
 
   @Test

@@ -16,7 +16,6 @@ import dev.etcdj.mvcc.backend.MemoryBackend;
 import dev.etcdj.mvcc.backend.WriteBatch;
 import dev.etcdj.wal.WalWriter;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -35,8 +34,6 @@ public final class HealthCluster {
   /// What responds on a member's peer port.
   public enum Program {
     CURRENT,
-    RELEASE_4,
-    RELEASE_3,
     ETCD,
     SILENT,
     DOWN
@@ -124,16 +121,10 @@ public final class HealthCluster {
 
     public void serve(String path, byte[] body, PeerCalls.ResponseCallback answer) {
       calls++;
-      boolean isHealth = path.equals(MemberHealth.PATH);
       if (program == Program.SILENT || program == Program.DOWN) {
         answer.done(0, new byte[0]);
-      } else if (program == Program.ETCD || (program == Program.RELEASE_3 && isHealth)) {
+      } else if (program == Program.ETCD) {
         answer.done(404, new byte[0]);
-      } else if (program == Program.RELEASE_3 && machine.logShortage != null) {
-        // It responds also while it is full: its priority, and no time since each fault.
-        answer.done(200, Arrays.copyOf(new byte[] {50}, 25));
-      } else if (program == Program.RELEASE_4 && isHealth) {
-        routes.get(path).serve(body, (status, all) -> answer.done(status, Arrays.copyOf(all, 16)));
       } else {
         routes.get(path).serve(body, answer);
       }

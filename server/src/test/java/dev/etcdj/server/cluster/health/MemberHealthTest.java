@@ -40,8 +40,7 @@ class MemberHealthTest {
   /// Such a member would refuse, by its own limit, an addition that the others apply.
   @Test
   void noLearnerIsLeftUncountedBesideAnotherProgram() {
-    for (Program program :
-        List.of(Program.CURRENT, Program.RELEASE_4, Program.ETCD, Program.DOWN)) {
+    for (Program program : List.of(Program.CURRENT, Program.ETCD, Program.DOWN)) {
       HealthCluster mixed = new HealthCluster();
       mixed.node(2).program = program;
       mixed.node(4).program = Program.DOWN;
@@ -194,16 +193,11 @@ class MemberHealthTest {
   }
 
   @Test
-  void etcdIsBetterAndAnOlderReleaseIsUnlessItIsFull() {
+  void etcdIsBetterThanAFullMember() {
     one.machine.logShortage = FULL;
     three.program = Program.DOWN;
-    for (Program release : List.of(Program.RELEASE_3, Program.RELEASE_4)) {
-      two.program = release;
-      two.machine.logShortage = null;
-      assertEquals(List.of(1), sheddingAfter(10));
-      two.machine.logShortage = FULL;
-      assertEquals(List.of(), sheddingAfter(1));
-    }
+    two.machine.logShortage = FULL;
+    assertEquals(List.of(), sheddingAfter(10));
     three.program = Program.ETCD;
     cluster.pass(1);
     assertTrue(one.health.shedsClients());

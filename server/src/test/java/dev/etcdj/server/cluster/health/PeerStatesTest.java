@@ -1,22 +1,19 @@
 package dev.etcdj.server.cluster.health;
 
-import static dev.etcdj.core.statemachine.apply.Machine.SECOND;
 import static dev.etcdj.server.cluster.health.HealthCluster.CLUSTER;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.etcdj.core.statemachine.apply.Machine;
 import dev.etcdj.server.cluster.health.HealthCluster.Node;
 import dev.etcdj.server.cluster.health.HealthCluster.Program;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import org.junit.jupiter.api.Test;
 
-/// Guarantee: members learn each other's state on one route, and earlier releases still get it on
-/// theirs. Short leases get checkpoints only while every member, also a learner, is known to reset
-/// them at a renewal (LEASE-54, LEASE-80).
+/// Guarantee: members learn each other's state on one route. Short leases get checkpoints only
+/// while every member, also a learner, is known to reset them at a renewal (LEASE-54, LEASE-80).
 ///
 /// Method: see [HealthCluster].
 class PeerStatesTest {
@@ -24,12 +21,12 @@ class PeerStatesTest {
   private final Node one = cluster.node(1);
   private int status;
 
-  private ByteBuffer query(String path, long... fields) {
+  private ByteBuffer query(long... fields) {
     ByteBuffer request = ByteBuffer.allocate(Long.BYTES * fields.length);
     Arrays.stream(fields).forEach(request::putLong);
     ByteBuffer[] response = new ByteBuffer[1];
     one.serve(
-        "/members/" + path,
+        MemberHealth.PATH,
         request.array(),
         (code, body) -> {
           status = code;
@@ -52,7 +49,6 @@ class PeerStatesTest {
     assertNull(one.health.peers().current(4));
     assertFalse(allAcceptCheckpointsWith(Program.ETCD));
     assertFalse(allAcceptCheckpointsWith(Program.DOWN));
-    assertFalse(allAcceptCheckpointsWith(Program.RELEASE_3));
   }
 
   @Test
@@ -64,41 +60,18 @@ class PeerStatesTest {
   }
 
   @Test
-  void earlierReleasesGetTheirResponses() {
+  void theResponseBeginsWithTheFitnessAndTheAppliedIndex() {
     long applied = one.machine.applier.appliedIndex();
-    assertEquals(Machine.INDEX_BYTES, query("index-share", CLUSTER, 1).getLong());
-    assertEquals(1, query("lease-checkpoints", CLUSTER, 1).get());
-    assertEquals(77, query("leader-priority", CLUSTER, 1, applied).get());
-    ByteBuffer disk = query("disk", CLUSTER, 1, applied);
-    assertEquals(77, disk.get());
-    for (int fault = 0; fault < 3; fault++) {
-      assertEquals(300 * SECOND, disk.getLong());
-    }
-    ByteBuffer health = query("health", CLUSTER, 1, 2, 0, 0);
+    ByteBuffer health = query(CLUSTER, 1, 2, 0, 0);
     assertEquals(0, health.getLong());
     assertEquals(applied, health.getLong());
   }
 
   @Test
-  void aMemberThatIsBehindOrHadAFaultTellsThemNoPriority() {
-    long applied = one.machine.applier.appliedIndex();
-    query("leader-priority", CLUSTER, 1, applied + 1);
-    assertEquals(503, status);
-    one.stalled = true;
-    cluster.pass(2);
-    one.stalled = false;
-    cluster.pass(299);
-    query("leader-priority", CLUSTER, 1, applied);
-    assertEquals(503, status);
-    cluster.pass(1);
-    assertEquals(77, query("leader-priority", CLUSTER, 1, applied).get());
-  }
-
-  @Test
   void aQueryForAnotherMemberOrClusterIsRefused() {
-    query("index-share", CLUSTER, 2);
+    query(CLUSTER, 2, 2, 0, 0);
     assertEquals(400, status);
-    query("health", CLUSTER + 1, 1, 2, 0, 0);
+    query(CLUSTER + 1, 1, 2, 0, 0);
     assertEquals(400, status);
   }
 }

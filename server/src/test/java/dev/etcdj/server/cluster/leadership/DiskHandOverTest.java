@@ -230,16 +230,6 @@ class DiskHandOverTest {
   }
 
   @Test
-  void anEarlierReleaseTakesOverIfItsDiskIsWell() {
-    two.program = Program.RELEASE_3;
-    three.program = Program.RELEASE_4;
-    three.stalled = true;
-    leader.stalled = true;
-    cluster.pass(1.5);
-    assertEquals(2, raft.transferee);
-  }
-
-  @Test
   void aFollowerHasNothingToHandOver() {
     raft.follow(7, 2);
     leader.machine.logShortage = FULL;

@@ -56,15 +56,6 @@ class LeaderPriorityTest {
   }
 
   @Test
-  void earlierReleasesTellTheirs() {
-    start(10, 0, 20, 0);
-    cluster.node(2).program = Program.RELEASE_3;
-    cluster.node(3).program = Program.RELEASE_4;
-    cluster.pass(15);
-    assertEquals(3, raft.transferee);
-  }
-
-  @Test
   void whoCannotLeadOrDoesNotAnswerIsPassedOver() {
     start(0, 100, 100, 0);
     cluster.pass(5);

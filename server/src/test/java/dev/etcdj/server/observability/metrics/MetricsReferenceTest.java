@@ -32,7 +32,7 @@ class MetricsReferenceTest {
       - A metric with labels appears with its first sample.
       - `grpc_server_handling_seconds` needs `--metrics=extensive`.
       - `etcdj_backup_*` need `--backup-url`.
-      - `etcd_grpc_proxy_*` and `etcd_debugging_store_*` stay 0: there is no proxy and no v2 store.
+      - etcd's `etcd_grpc_proxy_*` and `etcd_debugging_store_*` are absent: there is no proxy or v2 store.
       - Micrometer's `jvm_*` for memory, threads and garbage collection are exported, too. They
         depend on the JVM and are not listed.
       """;

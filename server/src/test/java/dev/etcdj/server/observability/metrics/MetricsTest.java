@@ -26,7 +26,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
 /// The text of `/metrics` against what real etcd 3.7.1 members printed: the resource holds the
-/// heads (name, type, help) of three members with `--metrics=extensive`, Go's own left out.
+/// heads (name, type, help) of three members with `--metrics=extensive`. It leaves out Go's own,
+/// and those of the gRPC proxy and the v2 store.
 class MetricsTest {
   private final Metrics metrics =
       new Metrics(
