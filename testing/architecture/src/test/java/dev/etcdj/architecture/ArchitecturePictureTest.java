@@ -45,6 +45,9 @@ class ArchitecturePictureTest {
           "junit",
           "containers");
 
+  /// The guide on embedding describes the last two modules, which have one package each.
+  private static final List<String> WITH_A_PAGE = MODULES.subList(0, MODULES.indexOf("junit"));
+
   private static final List<String> WITH_PACKAGES =
       List.of("raft", "wal", "mvcc", "core", "server", "client", "etcdctl");
 
@@ -116,7 +119,7 @@ class ArchitecturePictureTest {
   }
 
   @ParameterizedTest
-  @FieldSource("MODULES")
+  @FieldSource("WITH_A_PAGE")
   void eachModuleHasAPageWithItsDiagram(String module) throws IOException {
     String folder = module.startsWith("etcd") ? module + "-j" : module;
     PackageGraph packages = PackageGraph.ofPackages(CLASSES, module);
@@ -129,10 +132,7 @@ class ArchitecturePictureTest {
       return;
     }
     assertShows(
-        folder + ".md",
-        packages.parts().size() == 1
-            ? PackageGraph.ofClasses(CLASSES, module).draw("class")
-            : packages.draw("package") + purposes(folder, module, packages.parts()));
+        folder + ".md", packages.draw("package") + purposes(folder, module, packages.parts()));
   }
 
   @Test

@@ -57,13 +57,6 @@ final class PackageGraph {
         });
   }
 
-  /// The top-level classes of a module that has only one package.
-  static PackageGraph ofClasses(JavaClasses classes, String module) {
-    return of(
-        classes,
-        type -> belowBase(type).equals(module) ? type.getName().replaceAll(".*\\.|\\$.*", "") : "");
-  }
-
   private static String belowBase(JavaClass type) {
     String name = type.getPackageName();
     return name.startsWith(BASE) ? name.substring(BASE.length()) : "";
