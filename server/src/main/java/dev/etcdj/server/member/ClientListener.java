@@ -49,6 +49,7 @@ final class ClientListener implements AutoCloseable {
   private static final long CHECKS_PER_GOAWAY = 5_000_000_000L / MemberHealth.PERIOD_NANOS;
 
   private final ServerConfig config;
+  private final int maxRequestBytes;
   private final Tls tls;
   private final GrpcServices services;
   private final GrpcHealth grpcHealth;
@@ -80,6 +81,8 @@ final class ClientListener implements AutoCloseable {
       Observability observability,
       int maxConnections) {
     this.config = context.config();
+    this.maxRequestBytes =
+        context.memory().sizeLimits().maxRequestBytes(config.limits().maxRequestBytes());
     this.sockets = sockets;
     this.loops = sockets.loops;
     this.tls = network.certificates.clients();
@@ -117,7 +120,7 @@ final class ClientListener implements AutoCloseable {
       router.add("POST", "/debug/jfr", recordings.route());
     }
     if (config.http().gateway()) {
-      new Gateway(rpcs.all, config.limits().maxRequestBytes(), metrics.grpc()).addTo(router);
+      new Gateway(rpcs.all, maxRequestBytes, metrics.grpc()).addTo(router);
     }
   }
 
@@ -153,7 +156,7 @@ final class ClientListener implements AutoCloseable {
                 tracers,
                 memory,
                 config.features().has(Feature.GRPC_FAST_PATH)),
-            new ClientPort.Limits(connections, config.limits().maxRequestBytes(), config.grpc()));
+            new ClientPort.Limits(connections, maxRequestBytes, config.grpc()));
     port = opened;
     List<SocketAddress> http = new ArrayList<>();
     for (BoundSocket socket : sockets.http) {

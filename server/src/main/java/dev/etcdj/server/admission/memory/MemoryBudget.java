@@ -125,7 +125,11 @@ public final class MemoryBudget {
     // Below these floors ordinary requests would be refused.
     long heap = Math.max(heapBytes, 32 << 20);
     long leaseKeys = Math.max(heap / 5, heap / 3 - FIXED_HEAP_BYTES);
-    return new SizeLimits(heap >> 10, heap / 32, heap / 5, leaseKeys, indexBytes(), heap / 20);
+    // A write is on the heap several times at once: as request, entry, stored value and event.
+    // Four concurrent puts of a 17th of the heap have exhausted it. The floor is etcd's default.
+    int request = Math.clamp(heap / 24, 3 << 19, SizeLimits.MAX_REQUEST_BYTES);
+    return new SizeLimits(
+        request, heap >> 10, heap / 32, heap / 5, leaseKeys, indexBytes(), heap / 20);
   }
 
   /// Watchers read a revision whose events take more from the store, and not from their caches.

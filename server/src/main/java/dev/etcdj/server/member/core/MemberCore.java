@@ -103,9 +103,11 @@ public final class MemberCore implements AutoCloseable {
     SlowSyncs syncs =
         new SlowSyncs(
             config.timing().leaderFsyncLimitNanos(), listener.walMetrics(), clock.getAsLong());
+    int maxRequestBytes =
+        limits.admission().sizes().maxRequestBytes(config.limits().maxRequestBytes());
     this.node =
         new CoreNode(
-            NodeSettings.of(config),
+            NodeSettings.of(config, maxRequestBytes),
             limits.node(),
             nodeStorage(),
             wakeups,
@@ -362,7 +364,7 @@ public final class MemberCore implements AutoCloseable {
             health,
             prefixQuotas,
             reads,
-            config.limits().maxRequestBytes());
+            admission.sizes().maxRequestBytes(config.limits().maxRequestBytes()));
     health.afterEachCheck(
         () -> {
           if (health.hasShedForAPeriod()) {

@@ -9,7 +9,7 @@ import dev.etcdj.server.config.TimingConfig;
 public final class NodeSettings {
   private NodeSettings() {}
 
-  public static NodeConfig of(ServerConfig config) {
+  public static NodeConfig of(ServerConfig config, int maxRequestBytes) {
     TimingConfig timing = config.timing();
     boolean checkpoints = config.features().has(Feature.LEASE_CHECKPOINT);
     return new NodeConfig(
@@ -20,7 +20,7 @@ public final class NodeSettings {
             checkpoints ? timing.leaseCheckpointNanos() : Long.MAX_VALUE,
             timing.watchProgressNotifyNanos()),
         new NodeConfig.Requests(
-            config.limits().maxRequestBytes(),
+            maxRequestBytes,
             config.limits().maxTxnOps(),
             config.limits().quotaBackendBytes(),
             config.cluster().maxLearners(),
