@@ -115,6 +115,8 @@ public final class Main {
 
   private static Next run(ServerConfig config, List<String> arguments) {
     RunningMember server;
+    // The start may be waiting for the thread that fails, and would wait forever.
+    Thread.setDefaultUncaughtExceptionHandler(Main::exitAfterFailedStart);
     try {
       LOG.atInfo().addKeyValue("args", SecretArguments.redact(arguments)).log("Running: ");
       server = RunningMember.start(config, RunningMember.SYSTEM_CLOCK, DirectoryImport::open);
@@ -126,6 +128,10 @@ public final class Main {
       LOG.atError().addMarker(Markers.FATAL).setCause(e).log("failed to start");
       return new Next.Exit(1);
     }
+    var _ =
+        server
+            .ready()
+            .whenComplete((_, _) -> Thread.setDefaultUncaughtExceptionHandler(Main::logUncaught));
     Runnable closing = server::close;
     Signals.onTerminate((name, number) -> stop(closing, name, number));
     String initDaemon = System.getenv("NOTIFY_SOCKET");
@@ -148,6 +154,24 @@ public final class Main {
       }
       case MemberEnd.Failed _ -> new Next.Exit(1);
     };
+  }
+
+  private static void exitAfterFailedStart(Thread thread, Throwable cause) {
+    LOG.atError()
+        .addMarker(Markers.FATAL)
+        .addKeyValue("thread", thread.getName())
+        .setCause(cause)
+        .log("failed to start");
+    System.exit(1);
+  }
+
+  /// The threads that a running member depends on report their own failures. Any other thread
+  /// served one request or one task, which must not stop the member.
+  private static void logUncaught(Thread thread, Throwable cause) {
+    LOG.atError()
+        .addKeyValue("thread", thread.getName())
+        .setCause(cause)
+        .log("a thread has failed");
   }
 
   private static boolean requestRefetch(ServerConfig config) {

@@ -12,6 +12,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
+import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -58,7 +59,9 @@ final class AuthFileWatcher implements AutoCloseable {
   }
 
   /// @param onProtected runs once, as soon as authentication is enabled
-  void start(Runnable onProtected) {
+  /// @param onFailure receives an unexpected exception, after which the file has no effect
+  void start(Runnable onProtected, Consumer<Throwable> onFailure) {
+    thread.setUncaughtExceptionHandler((_, cause) -> onFailure.accept(cause));
     whenProtected = onProtected;
     thread.start();
   }

@@ -39,6 +39,16 @@ final class MemberLifecycle {
     end(new MemberEnd.Failed(cause));
   }
 
+  /// Fails the member if `step` fails. A future would otherwise keep the exception to itself.
+  void failWith(CompletableFuture<?> step) {
+    var _ =
+        step.exceptionally(
+            cause -> {
+              fail(cause);
+              return null;
+            });
+  }
+
   /// Stops a member that its owner is to start again.
   void endForRestart(String reason) {
     end(new MemberEnd.Restart(reason));

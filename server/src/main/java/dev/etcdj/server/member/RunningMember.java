@@ -114,7 +114,7 @@ public final class RunningMember implements AutoCloseable {
       Backup objects = config.backup().enabled() ? ContinuousBackup.open(config) : null;
       parts =
           new MemberParts(context, JoiningWithBackup.around(opener), sockets, objects, autoJoin);
-    } catch (StartException | RuntimeException e) {
+    } catch (StartException | RuntimeException | Error e) {
       sockets.close();
       throw e;
     }
@@ -122,7 +122,7 @@ public final class RunningMember implements AutoCloseable {
     try {
       member.begin(sockets, joined, refetches);
       return member;
-    } catch (StartException e) {
+    } catch (StartException | RuntimeException | Error e) {
       // A failed start converts nothing: the data may be what was refused.
       var _ = lifecycle.markClosed();
       member.shutDown();
@@ -165,12 +165,15 @@ public final class RunningMember implements AutoCloseable {
     // Clients wait until the cluster knows the member, and until each feature lets them in.
     CompletableFuture<Void> checked =
         parts.backup == null ? CompletableFuture.completedFuture(null) : parts.backup.start();
-    Runnable serve = watcher == null ? this::serveClients : () -> watcher.start(this::serveClients);
+    Runnable serve =
+        watcher == null
+            ? this::serveClients
+            : () -> watcher.start(this::serveClients, lifecycle::fail);
     CompletableFuture<Void> published = new CompletableFuture<>();
     parts.core.start(() -> published.complete(null));
     CompletableFuture<Void> mayServe =
         parts.autoJoin == null ? checked : CompletableFuture.allOf(checked, parts.autoJoin.start());
-    var _ = mayServe.runAfterBoth(published, serve);
+    lifecycle.failWith(mayServe.runAfterBoth(published, serve));
   }
 
   private void listenForPeersAndMetrics() throws StartException {
@@ -213,6 +216,7 @@ public final class RunningMember implements AutoCloseable {
     }
     Thread.ofPlatform()
         .name("serve-clients")
+        .uncaughtExceptionHandler((_, cause) -> lifecycle.fail(cause))
         .daemon()
         .start(
             () -> {

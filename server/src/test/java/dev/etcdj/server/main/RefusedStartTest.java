@@ -12,6 +12,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -80,13 +81,47 @@ class RefusedStartTest {
         "--initial-cluster=other=http://127.0.0.1:0");
   }
 
+  /// Runs a member, and a thread that fails once the member's start has begun.
+  static final class WithFailingThread {
+    public static void main(String[] arguments) {
+      Thread.ofPlatform()
+          .name("planted")
+          .daemon()
+          .start(
+              () -> {
+                while (Thread.getDefaultUncaughtExceptionHandler() == null) {
+                  LockSupport.parkNanos(1_000_000);
+                }
+                throw new IllegalStateException();
+              });
+      Main.main(arguments);
+    }
+  }
+
+  @Test
+  void whenAnyThreadFailsDuringTheStart() throws Exception {
+    assertRefused(
+        WithFailingThread.class,
+        "\"msg\":\"failed to start\",\"thread\":\"planted\"",
+        Map.of(),
+        "--listen-client-urls=http://127.0.0.1:0",
+        "--advertise-client-urls=http://127.0.0.1:0",
+        "--listen-peer-urls=http://127.0.0.1:0");
+  }
+
   private void assertRefused(String reason, Map<String, String> variables, String... arguments)
+      throws Exception {
+    assertRefused(Main.class, reason, variables, arguments);
+  }
+
+  private void assertRefused(
+      Class<?> main, String reason, Map<String, String> variables, String... arguments)
       throws Exception {
     List<String> command = new ArrayList<>();
     command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
     command.addAll(List.of("-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-Xmx512m"));
     command.addAll(List.of("-cp", System.getProperty("java.class.path")));
-    command.add(Main.class.getName());
+    command.add(main.getName());
     command.addAll(List.of(arguments));
     Path output = folder.resolve("output");
     ProcessBuilder builder = new ProcessBuilder(command).directory(folder.toFile());
