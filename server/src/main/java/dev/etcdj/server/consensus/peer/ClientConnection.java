@@ -1,5 +1,6 @@
 package dev.etcdj.server.consensus.peer;
 
+import com.google.protobuf.ByteString;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
@@ -13,7 +14,6 @@ import io.netty.handler.codec.http.LastHttpContent;
 import io.netty.util.ReferenceCountUtil;
 import io.netty.util.concurrent.Future;
 import java.io.IOException;
-import java.util.Arrays;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -40,7 +40,9 @@ final class ClientConnection extends ChannelInboundHandlerAdapter {
   private @Nullable CompletableFuture<PeerClient.Response> pending;
   private int maxBytes;
   private @Nullable HttpResponse head;
-  private byte[] body = new byte[0];
+
+  /// It grows by adding buffers, so a long response is not copied for each piece.
+  private ByteString.Output body = ByteString.newOutput();
 
   /// Whether a single keepalive has opened or used it. Event loop only.
   boolean servesKeepalives;
@@ -85,7 +87,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter {
               pending = answer;
               maxBytes = maxResponseBytes;
               head = null;
-              body = new byte[0];
+              body = ByteString.newOutput();
               opened
                   .writeAndFlush(request)
                   .addListener(
@@ -100,7 +102,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter {
   }
 
   @Override
-  public void channelRead(ChannelHandlerContext ctx, Object message) {
+  public void channelRead(ChannelHandlerContext ctx, Object message) throws IOException {
     try {
       if (message instanceof HttpResponse response) {
         if (response.decoderResult().isFailure()) {
@@ -118,7 +120,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter {
     }
   }
 
-  private void content(ChannelHandlerContext ctx, HttpContent piece) {
+  private void content(ChannelHandlerContext ctx, HttpContent piece) throws IOException {
     if (piece.decoderResult().isFailure()) {
       fail(new IOException("the response is incomplete", piece.decoderResult().cause()));
       ctx.close();
@@ -126,16 +128,12 @@ final class ClientConnection extends ChannelInboundHandlerAdapter {
     }
     ByteBuf bytes = piece.content();
     int length = bytes.readableBytes();
-    if (body.length + length > maxBytes) {
+    if (length > maxBytes - body.size()) {
       fail(new IOException("answer is longer than " + maxBytes + " bytes"));
       ctx.close();
       return;
     }
-    if (length > 0) {
-      int at = body.length;
-      body = Arrays.copyOf(body, at + length);
-      bytes.readBytes(body, at, length);
-    }
+    bytes.readBytes(body, length);
     HttpResponse answered = head;
     if (piece instanceof LastHttpContent && answered != null) {
       finish(ctx, answered);
@@ -145,12 +143,15 @@ final class ClientConnection extends ChannelInboundHandlerAdapter {
   private void finish(ChannelHandlerContext ctx, HttpResponse answered) {
     CompletableFuture<PeerClient.Response> answer = pending;
     pending = null;
+    byte[] whole = body.toByteString().toByteArray();
+    // An idle connection must not keep the buffers of its last response.
+    body = ByteString.newOutput();
     if (!HttpUtil.isKeepAlive(answered)) {
       reusable = false;
       ctx.close();
     }
     if (answer != null) {
-      answer.complete(new PeerClient.Response(answered.status().code(), answered.headers(), body));
+      answer.complete(new PeerClient.Response(answered.status().code(), answered.headers(), whole));
     }
   }
 
