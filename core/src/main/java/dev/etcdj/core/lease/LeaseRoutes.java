@@ -70,12 +70,19 @@ public record LeaseRoutes(LocalLeader leader) {
     try {
       LeaseTimeToLiveRequest query =
           LeaseInternalRequest.parseFrom(body).getLeaseTimeToLiveRequest();
-      leader.timeToLive(
-          query.getID(),
-          query.getKeys(),
-          outcome ->
-              respond(
-                  callback, outcome, it -> LeaseMessages.timeToLiveResponse(query.getID(), it)));
+      long id = query.getID();
+      Runnable lookUp =
+          () ->
+              leader.timeToLive(
+                  id,
+                  query.getKeys(),
+                  outcome ->
+                      respond(callback, outcome, it -> LeaseMessages.timeToLiveResponse(id, it)));
+      if (query.getKeys()) {
+        callback.reserve(leader.listingBytes(id), lookUp);
+      } else {
+        lookUp.run();
+      }
     } catch (InvalidProtocolBufferException e) {
       refuseMalformed(callback);
     }

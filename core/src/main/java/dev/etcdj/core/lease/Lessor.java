@@ -473,6 +473,11 @@ public final class Lessor implements LeaseListener {
     return new TimeToLive(true, true, deadline.lease.ttlSeconds(), remaining, keys);
   }
 
+  /// See [LeaseStore#listingBytes(long)].
+  long listingBytes(long id) {
+    return leases.listingBytes(id);
+  }
+
   /// Returns the IDs of all leases. On the leader, the lease that expires first comes first
   /// (LEASE-70).
   public List<Long> ids() {

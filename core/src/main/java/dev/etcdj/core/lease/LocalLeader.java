@@ -115,6 +115,10 @@ public final class LocalLeader implements LeaseLeader {
     return lease.primary() ? new Found<>(lease) : new Unavailable<>(RpcError.LEADER_CHANGED);
   }
 
+  long listingBytes(long id) {
+    return lessor.listingBytes(id);
+  }
+
   List<Long> ids() {
     return lessor.ids();
   }

@@ -3,6 +3,7 @@ package dev.etcdj.core.login;
 import dev.etcdj.core.statemachine.auth.AuthInfo;
 import dev.etcdj.core.statemachine.state.ApplyResult;
 import dev.etcdj.core.statemachine.state.AuthListener;
+import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
@@ -27,14 +28,26 @@ public final class SimpleTokens implements TokenProvider, AuthListener {
   private final Consumer<byte[]> random;
   private final Map<String, Session> sessions = new ConcurrentHashMap<>();
 
+  /// Has an entry for each user who has logged in since the last logout. Only the apply loop uses
+  // it.
+  private final Map<String, Logins> logins = new HashMap<>();
+
+  /// What the sessions of one user share, so that a logout need not search for them.
+  private static final class Logins {
+    // Written by the apply loop. Read by find() and sweep().
+    volatile boolean revoked;
+  }
+
   private static final class Session {
+    final Logins logins;
     // The token's user. find() replaces the value when the auth revision has changed. No lock is
     // needed, because threads that see the same auth revision write equal values.
     volatile AuthInfo principal;
     // Written by find() on any thread. Read by find(), sweep() and evictIdleTokens().
     volatile long lastUsedNanos;
 
-    Session(AuthInfo principal, long lastUsedNanos) {
+    Session(Logins logins, AuthInfo principal, long lastUsedNanos) {
+      this.logins = logins;
       this.principal = principal;
       this.lastUsedNanos = lastUsedNanos;
     }
@@ -72,7 +85,7 @@ public final class SimpleTokens implements TokenProvider, AuthListener {
   @Override
   public @Nullable AuthInfo find(String token, long authRevision) {
     Session session = sessions.get(token);
-    if (session == null) {
+    if (session == null || session.logins.revoked) {
       return null;
     }
     long now = nanoClock.getAsLong();
@@ -100,11 +113,14 @@ public final class SimpleTokens implements TokenProvider, AuthListener {
     }
   }
 
-  /// Removes the tokens that were idle for longer than the TTL (AUTH-57). The code that creates
+  /// Removes the tokens that are revoked, or were idle for longer than the TTL (AUTH-57). The code
+  // that creates
   /// this object must call this method every [#SWEEP_NANOS].
   public void sweep() {
     long now = nanoClock.getAsLong();
-    sessions.values().removeIf(session -> now - session.lastUsedNanos > ttlNanos);
+    sessions
+        .values()
+        .removeIf(session -> session.logins.revoked || now - session.lastUsedNanos > ttlNanos);
   }
 
   @Override
@@ -112,7 +128,8 @@ public final class SimpleTokens implements TokenProvider, AuthListener {
     if (sessions.size() >= MAX_TOKENS) {
       evictIdleTokens();
     }
-    sessions.put(token, new Session(new AuthInfo(user, 0), nanoClock.getAsLong()));
+    Logins ofUser = logins.computeIfAbsent(user, _ -> new Logins());
+    sessions.put(token, new Session(ofUser, new AuthInfo(user, 0), nanoClock.getAsLong()));
   }
 
   private void evictIdleTokens() {
@@ -127,11 +144,15 @@ public final class SimpleTokens implements TokenProvider, AuthListener {
 
   @Override
   public void loggedOut(String user) {
-    sessions.values().removeIf(session -> session.principal.user().equals(user));
+    Logins ofUser = logins.remove(user);
+    if (ofUser != null) {
+      ofUser.revoked = true;
+    }
   }
 
   @Override
   public void allLoggedOut() {
     sessions.clear();
+    logins.clear();
   }
 }

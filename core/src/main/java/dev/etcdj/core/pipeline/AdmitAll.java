@@ -57,6 +57,11 @@ public final class AdmitAll implements OverloadPolicy {
     }
 
     @Override
+    public ResponseMemory responseMemory() {
+      return ResponseMemory.UNLIMITED;
+    }
+
+    @Override
     public boolean admitResponse(int responseBytes) {
       return true;
     }

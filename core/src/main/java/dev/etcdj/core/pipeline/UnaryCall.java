@@ -7,6 +7,7 @@ import dev.etcdj.core.consensus.read.ReadCallback;
 import dev.etcdj.core.statemachine.auth.AuthInfo;
 import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.proto.wire.WireMessage;
+import java.util.function.Supplier;
 
 /// The interface through which a [UnaryOperation] handles a call with one request and one response.
 /// The call is also the callback for its own proposal or read index, so that waiting allocates no
@@ -33,6 +34,20 @@ public interface UnaryCall<Q extends MessageLite> extends Call, ProposalCallback
   /// error that tells the client to retry. An operation needs to call this only if it proposes with
   /// a callback other than this call.
   void markApplied();
+
+  /// The memory for a response whose size depends on the member's state. A [StoreRead] does not
+  /// need it.
+  ResponseMemory responseMemory();
+
+  /// Ends the call with a response that consists mostly of objects which the member's state holds
+  /// anyway, so that building it is a cheap way to learn its size. If it finds no room, it is
+  /// dropped, and built again when its memory is reserved.
+  default void replyWhenReserved(Supplier<MessageLite> build) {
+    MessageLite response = build.get();
+    if (responseMemory().reserve(response.getSerializedSize(), () -> replyWhenReserved(build))) {
+      reply(response);
+    }
+  }
 
   /// Ends the call with a response, unless it has ended already.
   void reply(WireMessage message);

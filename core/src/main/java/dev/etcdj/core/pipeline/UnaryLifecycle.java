@@ -118,6 +118,11 @@ public final class UnaryLifecycle<Q extends MessageLite> extends CallLifecycle<U
   }
 
   @Override
+  public ResponseMemory responseMemory() {
+    return permit().responseMemory();
+  }
+
+  @Override
   public void trackProposal(Proposal pending) {
     proposal = pending;
     record.proposed(pending.proposedNanos());

@@ -49,6 +49,9 @@ public interface UnaryPermit extends Permit {
   /// directly from the store, or in small batches if memory is short.
   void execute(StoreRead read);
 
+  /// See [UnaryCall#responseMemory].
+  ResponseMemory responseMemory();
+
   /// Acquires the memory for sending a response.
   ///
   /// @return false if the response has to wait. The policy then calls [UnaryLifecycle#resume]

@@ -83,7 +83,13 @@ final class MemberParts {
     DescriptorShares shares = DescriptorShares.ofProcess();
     var limit = new ConnectionLimit("peer", shares.peers(), metrics.connections("peer"));
     peerServer =
-        PeerRoutes.newServer(network.loops, limit, parts, services, coreServices.observers);
+        PeerRoutes.newServer(
+            network.loops,
+            limit,
+            parts,
+            services,
+            coreServices.observers,
+            context.config().timing().requestTimeoutNanos());
     clients =
         new ClientListener(context, sockets, network, services, observability, shares.clients());
     core.health().onShedding(clients::setShedding);

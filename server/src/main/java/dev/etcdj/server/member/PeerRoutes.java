@@ -2,6 +2,7 @@ package dev.etcdj.server.member;
 
 import dev.etcdj.core.membership.Membership;
 import dev.etcdj.core.node.StateMachine;
+import dev.etcdj.server.admission.PeerResponses;
 import dev.etcdj.server.api.promotion.PromotionRoute;
 import dev.etcdj.server.cluster.corruption.PeerHashes;
 import dev.etcdj.server.cluster.join.StoreAccess;
@@ -23,7 +24,8 @@ final class PeerRoutes {
       ConnectionLimit limit,
       CoreParts parts,
       ClientServices services,
-      RequestObservers observers) {
+      RequestObservers observers,
+      long requestTimeoutNanos) {
     MemberCore core = parts.core;
     HttpPeerTransport transport = parts.transport;
     StateMachine machine = core.machine();
@@ -36,7 +38,9 @@ final class PeerRoutes {
             membership,
             services.versions,
             core.health()::possibleReplicas);
-    core.addPeerRoutes(server::answer);
+    PeerResponses memory = new PeerResponses(core.admission());
+    core.addPeerRoutes(
+        (path, handler) -> server.answer(path, handler, memory::reserve, requestTimeoutNanos));
     new PromotionRoute(services.all, membership).addTo(server);
     PeerHashes.serve(server, membership, machine.state()::kv);
     StoreRoute store =

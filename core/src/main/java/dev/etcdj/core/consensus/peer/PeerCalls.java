@@ -44,6 +44,12 @@ public interface PeerCalls {
   interface ResponseCallback {
     /// @param status the HTTP status, or 0 if there was no response
     void done(int status, byte[] body);
+
+    /// A [Handler] calls this before it builds a large response. It runs `then` when `bytes` are
+    /// reserved, or refuses the request itself. The memory is held until the response is sent.
+    default void reserve(long bytes, Runnable then) {
+      then.run();
+    }
   }
 
   /// Serves the requests that other members post to one path. Must not block.

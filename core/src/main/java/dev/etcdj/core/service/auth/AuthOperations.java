@@ -90,7 +90,8 @@ public final class AuthOperations {
 
     @Override
     protected void respond(UnaryCall<Q> call, R result) {
-      call.reply(responseFactory.create(headers.message(revision.applyAsLong(result)), result));
+      ResponseHeader header = headers.message(revision.applyAsLong(result));
+      call.replyWhenReserved(() -> responseFactory.create(header, result));
     }
   }
 

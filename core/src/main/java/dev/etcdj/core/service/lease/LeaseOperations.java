@@ -1,5 +1,8 @@
 package dev.etcdj.core.service.lease;
 
+import com.google.common.base.Supplier;
+import com.google.common.base.Suppliers;
+import com.google.common.collect.ImmutableSortedSet;
 import com.google.protobuf.ByteString;
 import dev.etcdj.core.consensus.propose.RequestIds;
 import dev.etcdj.core.consensus.propose.Timers;
@@ -12,6 +15,7 @@ import dev.etcdj.core.lease.Lessor;
 import dev.etcdj.core.pipeline.Access;
 import dev.etcdj.core.pipeline.LearnerPolicy;
 import dev.etcdj.core.pipeline.ProposedOperation;
+import dev.etcdj.core.pipeline.ResponseMemory;
 import dev.etcdj.core.pipeline.StreamCall;
 import dev.etcdj.core.pipeline.StreamHandler;
 import dev.etcdj.core.pipeline.StreamOperation;
@@ -21,6 +25,7 @@ import dev.etcdj.core.statemachine.auth.AuthInfo;
 import dev.etcdj.core.statemachine.auth.LeaseKeys;
 import dev.etcdj.core.statemachine.auth.Permission;
 import dev.etcdj.core.statemachine.state.ApplyResult;
+import dev.etcdj.core.statemachine.state.LeaseStore;
 import dev.etcdj.core.statemachine.state.ReplicatedState;
 import dev.etcdj.core.statemachine.state.RequestCost;
 import dev.etcdj.core.statemachine.wire.LeaseGrants;
@@ -40,6 +45,8 @@ import dev.etcdj.proto.etcdserverpb.ResponseHeader;
 import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.proto.status.RpcError;
 import java.util.List;
+import java.util.NavigableSet;
+import org.jspecify.annotations.Nullable;
 
 /// The RPCs of the service `etcdserverpb.Lease`.
 public final class LeaseOperations {
@@ -165,14 +172,33 @@ public final class LeaseOperations {
       return Route.READ_SERIALIZABLE;
     }
 
+    /// A follower also has the keys of the lease, so it can estimate the leader's response.
     @Override
     protected void read(UnaryCall<LeaseTimeToLiveRequest> call) {
+      LeaseTimeToLiveRequest request = call.request();
+      query(call, request.getKeys() ? state.leases().listingBytes(request.getID()) : 0);
+    }
+
+    private void query(UnaryCall<LeaseTimeToLiveRequest> call, long bytes) {
+      ResponseMemory memory = call.responseMemory();
+      if (!memory.reserve(bytes, () -> query(call, bytes))) {
+        return;
+      }
       AuthInfo principal = call.principal();
       LeaseTimeToLiveRequest request = call.request();
+      memory.retain();
       renewals.timeToLive(
           request.getID(),
           request.getKeys(),
-          outcome -> call.loop().execute(() -> received(call, principal, outcome)));
+          outcome ->
+              call.loop()
+                  .execute(
+                      () -> {
+                        memory.release();
+                        if (!call.hasEnded()) {
+                          received(call, principal, outcome);
+                        }
+                      }));
     }
 
     private void received(
@@ -201,23 +227,38 @@ public final class LeaseOperations {
         call.fail(refusal);
         return;
       }
-      call.reply(
+      LeaseTimeToLiveResponse response =
           LeaseTimeToLiveResponse.newBuilder()
               .setHeader(header(state, headers))
               .setID(call.request().getID())
               .setTTL(found.remainingSeconds())
               .setGrantedTTL(found.ttlSeconds())
               .addAllKeys(found.keys())
-              .build());
+              .build();
+      // A follower that lags has reserved too little. It does not keep the keys while it waits.
+      int bytes = response.getSerializedSize();
+      long needed = LeaseStore.listingBytes(response.getKeysCount(), bytes);
+      if (call.responseMemory().reserve(bytes, () -> query(call, needed))) {
+        call.reply(response);
+      }
     }
   }
 
   /// Makes the permission check use the keys that the response will contain. The keys that are
   /// currently attached to the lease may be different.
-  private record FoundKeys(List<ByteString> found) implements LeaseKeys {
+  private record FoundKeys(Supplier<NavigableSet<ByteString>> sorted) implements LeaseKeys {
+    /// An etcd leader sends the keys in any order. Root needs no check, and so no sorting.
+    FoundKeys(List<ByteString> found) {
+      this(
+          Suppliers.memoize(
+              () ->
+                  ImmutableSortedSet.copyOf(
+                      ByteString.unsignedLexicographicalComparator(), found)));
+    }
+
     @Override
-    public List<ByteString> keys(long lease) {
-      return found;
+    public @Nullable ByteString ceilingKey(long lease, ByteString from) {
+      return sorted.get().ceiling(from);
     }
 
     @Override
@@ -227,6 +268,9 @@ public final class LeaseOperations {
   }
 
   public static final class Leases extends UnaryOperation<LeaseLeasesRequest> {
+    /// What listing one lease takes: its boxed ID, its `LeaseStatus`, and its wire form.
+    private static final long BYTES_PER_LEASE = 96;
+
     private final ReplicatedState state;
     private final ResponseHeaders headers;
     private final LeaseRenewals renewals;
@@ -253,6 +297,12 @@ public final class LeaseOperations {
 
     @Override
     protected void read(UnaryCall<LeaseLeasesRequest> call) {
+      if (!call.responseMemory()
+          .reserve(BYTES_PER_LEASE * state.leases().count(), () -> read(call))) {
+        return;
+      }
+      // The caller may have lost its permission while it waited.
+      var _ = call.principal();
       LeaseLeasesResponse.Builder response =
           LeaseLeasesResponse.newBuilder().setHeader(header(state, headers));
       for (long id : renewals.ids()) {

@@ -1,12 +1,16 @@
 package dev.etcdj.core.statemachine.auth;
 
+import com.google.common.collect.Maps;
 import com.google.protobuf.ByteString;
+import com.google.protobuf.MessageLite;
 import dev.etcdj.proto.authpb.Role;
 import dev.etcdj.proto.authpb.User;
 import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.proto.status.RpcError;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
@@ -14,29 +18,92 @@ import org.jspecify.annotations.Nullable;
 /// (AUTH-1). [#refusal] makes all permission checks, both when a request arrives and when its log
 /// entry is applied.
 ///
-/// Immutable, except for a cache: the combined permissions of a user's roles are computed on first
-/// use, and are kept for the lifetime of this object.
+/// Immutable, except for a cache: a user's roles are looked up on first use. A changed state shares
+/// the other users and roles with its predecessor.
 public final class AuthState {
   /// The name of the root user, and of the role that has all permissions.
   public static final String ROOT = "root";
 
+  /// Orders user and role names by their UTF-8 bytes.
+  public static final Comparator<String> NAME_ORDER = PersistentMap::compare;
+
   /// The state of a new cluster, whose auth revision is 1 (AUTH-2).
-  public static final AuthState INITIAL = new AuthState(false, 1, Map.of(), Map.of());
+  public static final AuthState INITIAL =
+      new AuthState(false, 1, new PersistentMap<>(), new PersistentMap<>(), new Size(0, 0));
+
+  /// The totals of all users and roles.
+  ///
+  /// @param items two for each user and role, and one for each role or permission that it holds
+  /// @param bytes their serialized size
+  public record Size(long items, long bytes) {
+    private Size plus(int sign, @Nullable User user) {
+      return user == null ? this : plus(sign, user.getRolesCount(), user);
+    }
+
+    private Size plus(int sign, @Nullable RoleRights rights) {
+      return rights == null
+          ? this
+          : plus(sign, rights.role().getKeyPermissionCount(), rights.role());
+    }
+
+    private Size plus(long sign, int held, MessageLite row) {
+      return new Size(items + sign * (2 + held), bytes + sign * row.getSerializedSize());
+    }
+  }
 
   private final boolean enabled;
   private final long revision;
-  private final Map<String, User> users;
-  private final Map<String, Role> roles;
+  private final PersistentMap<User> users;
+  private final PersistentMap<RoleRights> roles;
+  private final Size size;
   private final Map<String, UserRights> rights = new ConcurrentHashMap<>();
 
-  /// Keeps `users` and `roles` without copying them, so the caller must not modify these maps
-  /// afterwards.
-  public AuthState(
-      boolean enabled, long revision, Map<String, User> users, Map<String, Role> roles) {
+  private AuthState(
+      boolean enabled,
+      long revision,
+      PersistentMap<User> users,
+      PersistentMap<RoleRights> roles,
+      Size size) {
     this.enabled = enabled;
     this.revision = revision;
     this.users = users;
     this.roles = roles;
+    this.size = size;
+  }
+
+  /// Returns a state with these users and roles.
+  public static AuthState of(
+      boolean enabled, long revision, Map<String, User> users, Map<String, Role> roles) {
+    AuthState state = INITIAL.withStatus(enabled, revision);
+    for (var user : users.entrySet()) {
+      state = state.withUser(user.getKey(), user.getValue());
+    }
+    for (var role : roles.entrySet()) {
+      state = state.withRole(role.getKey(), role.getValue());
+    }
+    return state;
+  }
+
+  /// Returns a state with the same users and roles.
+  public AuthState withStatus(boolean isEnabled, long newRevision) {
+    return new AuthState(isEnabled, newRevision, users, roles, size);
+  }
+
+  /// Returns a state in which the user is added or replaced, or deleted if `user` is null.
+  public AuthState withUser(String name, @Nullable User user) {
+    Size total = size.plus(-1, users.get(name)).plus(1, user);
+    return new AuthState(enabled, revision, users.with(name, user), roles, total);
+  }
+
+  /// Returns a state in which the role is added or replaced, or deleted if `role` is null.
+  public AuthState withRole(String name, @Nullable Role role) {
+    RoleRights granted = role == null ? null : new RoleRights(role);
+    Size total = size.plus(-1, roles.get(name)).plus(1, granted);
+    return new AuthState(enabled, revision, users, roles.with(name, granted), total);
+  }
+
+  public Size size() {
+    return size;
   }
 
   /// Whether authentication is enabled.
@@ -49,14 +116,14 @@ public final class AuthState {
     return revision;
   }
 
-  /// All users by name. The caller must not modify the map.
+  /// All users, in [#NAME_ORDER].
   public Map<String, User> users() {
     return users;
   }
 
-  /// All roles by name. The caller must not modify the map.
+  /// All roles, in [#NAME_ORDER].
   public Map<String, Role> roles() {
-    return roles;
+    return Maps.transformValues(roles, RoleRights::role);
   }
 
   /// Returns the principal that this member uses for its own proposals, such as the revocation of
@@ -135,22 +202,26 @@ public final class AuthState {
       return RpcError.AUTH_OLD_REVISION;
     }
     UserRights granted = rightsOf(principal.user());
-    boolean allowed =
-        granted != null
-            && (granted.root() || (write ? granted.write() : granted.read()).covers(key, end));
-    return allowed ? null : RpcError.PERMISSION_DENIED;
+    return granted != null && granted.covers(key, end, write) ? null : RpcError.PERMISSION_DENIED;
   }
 
+  /// Checks one key of the lease in each granted interval, and skips the other keys of that
+  // interval.
+  /// Each put on a lease and each keepalive gets this check, so it must not visit all keys.
   private @Nullable RpcError checkLease(
       AuthInfo principal, long lease, LeaseKeys leases, boolean write) {
     if (checkRoot(principal) == null) {
       return null;
     }
-    for (ByteString key : leases.keys(lease)) {
+    ByteString key = leases.ceilingKey(lease, ByteString.EMPTY);
+    while (key != null) {
       RpcError refusal = checkKeys(principal, key, ByteString.EMPTY, write);
       if (refusal != null) {
         return refusal;
       }
+      UserRights granted = Objects.requireNonNull(rightsOf(principal.user()));
+      ByteString end = granted.grantedUntil(key, ByteString.EMPTY, write);
+      key = end == null ? null : leases.ceilingKey(lease, end);
     }
     return null;
   }

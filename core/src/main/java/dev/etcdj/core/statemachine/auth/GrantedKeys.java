@@ -6,16 +6,15 @@ import java.util.Comparator;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// The set of keys that a user may read, or the set that the user may write. The set is stored as
-/// sorted intervals, and overlapping or adjacent intervals are merged (AUTH-31). One binary search
-/// therefore finds whether the set covers the key range of a request. Immutable.
+/// The set of keys that a role may read, or the set that it may write. The set is stored as sorted
+/// intervals, and overlapping or adjacent intervals are merged (AUTH-31). Immutable.
 final class GrantedKeys {
   private static final Comparator<ByteString> ORDER =
       ByteString.unsignedLexicographicalComparator();
   private static final ByteString ZERO = ByteString.copyFrom(new byte[1]);
 
   /// The keys from `begin` (inclusive) to `end` (exclusive). A null `end` means no upper bound.
-  private record Interval(ByteString begin, @Nullable ByteString end) {}
+  record Interval(ByteString begin, @Nullable ByteString end) {}
 
   private final Interval[] intervals;
 
@@ -55,21 +54,15 @@ final class GrantedKeys {
     return new Interval(key, rangeEnd.equals(ZERO) ? null : rangeEnd);
   }
 
-  /// Whether this set contains all keys from `key` to `rangeEnd` (exclusive). If `rangeEnd` is
-  /// empty, only `key` is checked.
-  boolean covers(ByteString key, ByteString rangeEnd) {
-    Interval interval = floorInterval(key);
-    if (interval == null) {
-      return false;
-    }
-    ByteString end = interval.end;
-    if (end == null) {
-      return true;
-    }
-    // `key` must lie in the interval even if the requested range contains no key, that is, if
-    // `rangeEnd` is not above `key` (AUTH-34).
-    return ORDER.compare(key, end) < 0
-        && (rangeEnd.isEmpty() || (!rangeEnd.equals(ZERO) && ORDER.compare(rangeEnd, end) <= 0));
+  /// Whether an interval that ends at `end` extends as far as the `rangeEnd` of a request.
+  static boolean reaches(ByteString end, ByteString rangeEnd) {
+    return rangeEnd.isEmpty() || (!rangeEnd.equals(ZERO) && ORDER.compare(rangeEnd, end) <= 0);
+  }
+
+  /// Returns the interval that contains `key`, or null if there is none.
+  @Nullable Interval containing(ByteString key) {
+    Interval floor = floorInterval(key);
+    return floor != null && (floor.end == null || ORDER.compare(key, floor.end) < 0) ? floor : null;
   }
 
   /// Returns the last interval that begins at or before `key`, or null if there is none. No other

@@ -1,40 +1,58 @@
 package dev.etcdj.core.statemachine.auth;
 
-import dev.etcdj.proto.authpb.Permission.Type;
-import dev.etcdj.proto.authpb.Role;
+import com.google.protobuf.ByteString;
 import dev.etcdj.proto.authpb.User;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 
-/// The merged permissions of all roles of one user.
+/// The permissions of all roles of one user. It refers to the roles and does not merge them,
+/// because a merged copy for each user would take users × permissions of heap.
 ///
 /// @param root whether the user has the role `root`, which has all permissions
-/// @param read the keys that the user may read
-/// @param write the keys that the user may write
-record UserRights(boolean root, GrantedKeys read, GrantedKeys write) {
+record UserRights(boolean root, List<RoleRights> roles) {
 
-  /// Combines the permissions of all roles of `user`. A role that does not exist grants nothing
-  /// (AUTH-35).
-  static UserRights of(User user, Map<String, Role> roles) {
-    List<dev.etcdj.proto.authpb.Permission> read = new ArrayList<>();
-    List<dev.etcdj.proto.authpb.Permission> write = new ArrayList<>();
-    for (String name : user.getRolesList()) {
-      Role role = roles.get(name);
-      if (role != null) {
-        for (var grant : role.getKeyPermissionList()) {
-          // As in etcd, a permission of an unknown type grants nothing.
-          Type type = grant.getPermType();
-          if (type == Type.READ || type == Type.READWRITE) {
-            read.add(grant);
-          }
-          if (type == Type.WRITE || type == Type.READWRITE) {
-            write.add(grant);
-          }
-        }
-      }
-    }
+  /// A role that does not exist grants nothing (AUTH-35).
+  static UserRights of(User user, Map<String, RoleRights> roles) {
+    List<String> names = user.getRolesList();
     return new UserRights(
-        user.getRolesList().contains(AuthState.ROOT), GrantedKeys.of(read), GrantedKeys.of(write));
+        names.contains(AuthState.ROOT),
+        names.stream().map(roles::get).filter(Objects::nonNull).toList());
+  }
+
+  /// Whether the user may access all keys from `key` to `rangeEnd` (exclusive). If `rangeEnd` is
+  /// empty, only `key` is checked.
+  boolean covers(ByteString key, ByteString rangeEnd, boolean write) {
+    ByteString end = grantedUntil(key, rangeEnd, write);
+    // `key` must be granted even if the requested range contains no key, that is, if `rangeEnd` is
+    // not above `key` (AUTH-34).
+    return end == null || (!end.equals(key) && GrantedKeys.reaches(end, rangeEnd));
+  }
+
+  /// Follows the granted intervals from `key`, from one role to the next (AUTH-31), until they end
+  /// or reach `rangeEnd`.
+  ///
+  /// @return the exclusive end of the keys that were found to be granted: `key` if that key is not
+  ///     granted, or null if all keys from `key` on are
+  @Nullable ByteString grantedUntil(ByteString key, ByteString rangeEnd, boolean write) {
+    if (root) {
+      return null;
+    }
+    ByteString end = key;
+    for (int at = 0, misses = 0; misses < roles.size(); at = (at + 1) % roles.size()) {
+      RoleRights role = roles.get(at);
+      GrantedKeys.Interval found = (write ? role.write() : role.read()).get().containing(end);
+      if (found == null) {
+        misses++;
+        continue;
+      }
+      end = found.end();
+      if (end == null || GrantedKeys.reaches(end, rangeEnd)) {
+        break;
+      }
+      misses = 0;
+    }
+    return end;
   }
 }

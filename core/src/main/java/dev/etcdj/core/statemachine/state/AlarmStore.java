@@ -1,5 +1,8 @@
 package dev.etcdj.core.statemachine.state;
 
+import com.google.common.collect.ImmutableListMultimap;
+import com.google.common.collect.ImmutableSet;
+import com.google.common.collect.Multimaps;
 import dev.etcdj.mvcc.backend.Bucket;
 import dev.etcdj.mvcc.backend.ReadView;
 import dev.etcdj.mvcc.backend.WriteBatch;
@@ -18,7 +21,12 @@ public final class AlarmStore implements StatePart {
   private static final byte[] NO_VALUE = new byte[0];
 
   // The apply loop replaces the whole set on each change. The threads that serve requests read it.
-  private volatile Set<AlarmMember> active = Set.of();
+  private volatile ImmutableSet<AlarmMember> active = ImmutableSet.of();
+
+  /// `active` by the number of the type, so that listings share their result. Only the apply loop
+  /// uses it.
+  private ImmutableListMultimap<Integer, AlarmMember> byKind = ImmutableListMultimap.of();
+
   // Whether `active` contains an alarm of each type. These flags are cached, because the apply loop
   // and every put request check them.
   private volatile boolean noSpace;
@@ -42,7 +50,8 @@ public final class AlarmStore implements StatePart {
   private void set(Set<AlarmMember> alarms) {
     noSpace = alarms.stream().anyMatch(alarm -> alarm.getAlarm() == AlarmType.NOSPACE);
     corrupt = alarms.stream().anyMatch(alarm -> alarm.getAlarm() == AlarmType.CORRUPT);
-    active = alarms;
+    byKind = Multimaps.index(alarms, AlarmMember::getAlarmValue);
+    active = ImmutableSet.copyOf(alarms);
   }
 
   /// Whether any member has a NOSPACE alarm.
@@ -61,7 +70,7 @@ public final class AlarmStore implements StatePart {
 
   /// Returns all active alarms.
   public List<AlarmMember> all() {
-    return List.copyOf(active);
+    return active.asList();
   }
 
   /// Lists, activates or deactivates alarms (MAINT-27..29, MAINT-33). Runs on the apply loop.
@@ -72,10 +81,7 @@ public final class AlarmStore implements StatePart {
   public List<AlarmMember> apply(int action, long memberId, int kind, WriteBatch batch) {
     AlarmMember alarm = AlarmMember.newBuilder().setMemberID(memberId).setAlarmValue(kind).build();
     return switch (AlarmAction.forNumber(action)) {
-      case GET ->
-          kind == AlarmType.NONE_VALUE
-              ? all()
-              : active.stream().filter(other -> other.getAlarmValue() == kind).toList();
+      case GET -> kind == AlarmType.NONE_VALUE ? all() : byKind.get(kind);
       case ACTIVATE -> activate(alarm, batch);
       case DEACTIVATE -> deactivate(alarm, batch);
       case null, default -> List.of();

@@ -5,6 +5,7 @@ import dev.etcdj.mvcc.txn.OpResult;
 import dev.etcdj.proto.authpb.Permission;
 import dev.etcdj.proto.etcdserverpb.AlarmMember;
 import dev.etcdj.proto.status.EtcdException;
+import java.util.Collection;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
@@ -55,8 +56,9 @@ public sealed interface ApplyResult {
   record LoggedIn(long revision, String user, long authRevision, String token)
       implements ApplyResult {}
 
-  /// A list of user names or role names.
-  record Names(long revision, List<String> names) implements ApplyResult {}
+  /// A list of user names or role names. It is a view of the immutable auth state, so that many
+  /// results take no more heap than one.
+  record Names(long revision, Collection<String> names) implements ApplyResult {}
 
   /// The permissions of a role.
   record RolePermissions(long revision, List<Permission> permissions) implements ApplyResult {}

@@ -3,7 +3,6 @@ package dev.etcdj.core.statemachine.state;
 import com.google.common.collect.Comparators;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
-import dev.etcdj.mvcc.KvStore;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.Comparator;
@@ -11,6 +10,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
+import org.jspecify.annotations.Nullable;
 
 /// Records which key is attached to which lease. Not thread-safe.
 ///
@@ -31,8 +31,8 @@ final class AttachedKeys {
   /// The totals for the keys of one lease.
   ///
   /// @param keys the number of keys
-  /// @param deletionBytes the heap that the apply loop needs to delete the keys
-  private record Totals(long keys, long deletionBytes) {
+  /// @param keyBytes the sum of their lengths
+  private record Totals(long keys, long keyBytes) {
     static final Totals NONE = new Totals(0, 0);
   }
 
@@ -47,9 +47,8 @@ final class AttachedKeys {
     return bytes;
   }
 
-  /// Returns the heap that the apply loop needs to delete the keys of `lease`.
-  long deletionBytesOf(long lease) {
-    return totalsByLease.getOrDefault(lease, Totals.NONE).deletionBytes;
+  long keyBytesOf(long lease) {
+    return totalsByLease.getOrDefault(lease, Totals.NONE).keyBytes;
   }
 
   long countOf(long lease) {
@@ -85,8 +84,8 @@ final class AttachedKeys {
     if (before.keys + sign == 0) {
       totalsByLease.remove(lease);
     } else {
-      long deletionBytes = before.deletionBytes + sign * KvStore.deletionHeapBytes(1, key.size());
-      totalsByLease.put(lease, new Totals(before.keys + sign, deletionBytes));
+      long keyBytes = before.keyBytes + (long) sign * key.size();
+      totalsByLease.put(lease, new Totals(before.keys + sign, keyBytes));
     }
   }
 
@@ -118,6 +117,14 @@ final class AttachedKeys {
   /// Returns the keys of `lease` in byte order.
   List<ByteString> keysOf(long lease) {
     return wrap(byLease.suffixes(leaseEntry(lease, ByteString.EMPTY)));
+  }
+
+  /// Returns the lowest key of `lease` that is not below `from`, or null if there is none.
+  @Nullable ByteString ceilingKey(long lease, ByteString from) {
+    byte[] entry = byLease.ceiling(leaseEntry(lease, from));
+    return entry == null || ByteBuffer.wrap(entry).getLong() != lease
+        ? null
+        : UnsafeByteOperations.unsafeWrap(entry, Long.BYTES, entry.length - Long.BYTES);
   }
 
   /// Detaches the keys of `lease`, and returns them in byte order.

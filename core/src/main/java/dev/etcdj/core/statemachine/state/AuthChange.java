@@ -1,5 +1,6 @@
 package dev.etcdj.core.statemachine.state;
 
+import com.google.common.collect.SetMultimap;
 import com.google.protobuf.ByteString;
 import dev.etcdj.core.statemachine.auth.AuthState;
 import dev.etcdj.proto.authpb.Permission;
@@ -8,10 +9,9 @@ import dev.etcdj.proto.authpb.User;
 import dev.etcdj.proto.authpb.UserAddOptions;
 import dev.etcdj.proto.status.RpcError;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Comparator;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
@@ -20,50 +20,43 @@ import org.jspecify.annotations.Nullable;
 /// users and roles changed. This class modifies no shared state. When it refuses a command by
 /// throwing an exception, there is therefore nothing to undo.
 final class AuthChange {
-  /// Orders user and role names by their UTF-8 bytes, which is the same as by code points.
-  private static final Comparator<String> NAMES =
-      Comparator.comparing(
-          ByteString::copyFromUtf8, ByteString.unsignedLexicographicalComparator());
-
   private static final Comparator<ByteString> KEYS = ByteString.unsignedLexicographicalComparator();
   private static final ByteString ZERO = ByteString.copyFrom(new byte[1]);
 
   private final AuthState before;
+  private final SetMultimap<String, String> holders;
   private final long index;
   private final long kvRevision;
   private final Set<String> changedUsers = new TreeSet<>();
   private final Set<String> changedRoles = new TreeSet<>();
 
-  // The fields of the new `AuthState`. Each map belongs to the old state at first, and is copied
-  // before its first modification.
+  // The parts of the new `AuthState`. Only the users and roles of `state` are up to date.
   private boolean enabled;
   private long revision;
-  private Map<String, User> users;
-  private Map<String, Role> roles;
-  private boolean usersCopied;
-  private boolean rolesCopied;
+  private AuthState state;
 
   // The logins and logouts that `notifyListener` reports.
   private @Nullable String loggedOut;
   private boolean allLoggedOut;
   private ApplyResult.@Nullable LoggedIn loggedIn;
 
+  /// @param holders the names of the users that hold each role in `before`
   /// @param index the log index of the command's entry. A login appends it to the new token, which
   ///     makes the token unique (AUTH-55).
-  AuthChange(AuthState before, long index, long kvRevision) {
+  AuthChange(AuthState before, SetMultimap<String, String> holders, long index, long kvRevision) {
+    this.holders = holders;
     this.before = before;
     this.index = index;
     this.kvRevision = kvRevision;
     this.enabled = before.enabled();
     this.revision = before.revision();
-    this.users = before.users();
-    this.roles = before.roles();
+    this.state = before;
   }
 
   /// Returns the state after the command, or the `before` object itself if nothing has changed.
   AuthState after() {
     boolean same = enabled == before.enabled() && revision == before.revision();
-    return same ? before : new AuthState(enabled, revision, users, roles);
+    return same ? before : state.withStatus(enabled, revision);
   }
 
   /// Names of the users that were added, changed or deleted.
@@ -98,11 +91,11 @@ final class AuthChange {
       case AuthCommand.UserGrantRole grant -> grantRole(grant.user(), grant.role());
       case AuthCommand.UserRevokeRole revoke -> revokeRole(revoke.user(), revoke.role());
       case AuthCommand.UserGet get -> names(user(get.name()).getRolesList());
-      case AuthCommand.UserList _ -> names(users.keySet().stream().sorted(NAMES).toList());
+      case AuthCommand.UserList _ -> names(state.users().keySet());
       case AuthCommand.RoleAdd add -> addRole(add.name());
       case AuthCommand.RoleDelete delete -> deleteRole(delete.name());
       case AuthCommand.RoleGet get -> permissions(role(get.name()));
-      case AuthCommand.RoleList _ -> names(roles.keySet().stream().sorted(NAMES).toList());
+      case AuthCommand.RoleList _ -> names(state.roles().keySet());
       case AuthCommand.RoleGrantPermission grant -> grant(grant.role(), grant.permission());
       case AuthCommand.RoleRevokePermission revoke -> revoke(revoke);
     };
@@ -114,7 +107,7 @@ final class AuthChange {
   /// but that role need not have been created (AUTH-5).
   private ApplyResult enable() {
     if (!enabled) {
-      User root = users.get(AuthState.ROOT);
+      User root = state.users().get(AuthState.ROOT);
       if (root == null) {
         throw RpcError.ROOT_USER_NOT_EXIST.exception();
       }
@@ -142,7 +135,7 @@ final class AuthChange {
     if (!enabled) {
       throw RpcError.AUTH_NOT_ENABLED.exception();
     }
-    User user = users.get(login.user());
+    User user = state.users().get(login.user());
     if (user == null) {
       throw RpcError.AUTH_FAILED.exception();
     }
@@ -160,7 +153,7 @@ final class AuthChange {
     if (add.name().isEmpty()) {
       throw RpcError.USER_EMPTY.exception();
     }
-    if (users.containsKey(add.name())) {
+    if (state.users().containsKey(add.name())) {
       throw RpcError.USER_ALREADY_EXIST.exception();
     }
     User.Builder user =
@@ -181,8 +174,7 @@ final class AuthChange {
       throw RpcError.INVALID_AUTH_MGMT.exception();
     }
     var _ = user(name);
-    mutableUsers().remove(name);
-    changedUsers.add(name);
+    setUser(name, null);
     loggedOut = name;
     return changed();
   }
@@ -210,7 +202,7 @@ final class AuthChange {
   /// user already has changes nothing (AUTH-17).
   private ApplyResult grantRole(String name, String role) {
     User user = user(name);
-    if (!role.equals(AuthState.ROOT) && !roles.containsKey(role)) {
+    if (!role.equals(AuthState.ROOT) && !state.roles().containsKey(role)) {
       throw RpcError.ROLE_NOT_FOUND.exception();
     }
     if (user.getRolesList().contains(role)) {
@@ -218,7 +210,7 @@ final class AuthChange {
     }
     List<String> all = new ArrayList<>(user.getRolesList());
     all.add(role);
-    all.sort(NAMES);
+    all.sort(AuthState.NAME_ORDER);
     return put(user.toBuilder().clearRoles().addAllRoles(all).build());
   }
 
@@ -242,7 +234,7 @@ final class AuthChange {
   }
 
   private User user(String name) {
-    User user = users.get(name);
+    User user = state.users().get(name);
     if (user == null) {
       throw RpcError.USER_NOT_FOUND.exception();
     }
@@ -250,18 +242,13 @@ final class AuthChange {
   }
 
   private ApplyResult put(User user) {
-    String name = user.getName().toStringUtf8();
-    mutableUsers().put(name, user);
-    changedUsers.add(name);
+    setUser(user.getName().toStringUtf8(), user);
     return changed();
   }
 
-  private Map<String, User> mutableUsers() {
-    if (!usersCopied) {
-      users = new HashMap<>(users);
-      usersCopied = true;
-    }
-    return users;
+  private void setUser(String name, @Nullable User user) {
+    state = state.withUser(name, user);
+    changedUsers.add(name);
   }
 
   // ---- roles ------------------------------------------------------------------------------------
@@ -270,7 +257,7 @@ final class AuthChange {
     if (name.isEmpty()) {
       throw RpcError.ROLE_EMPTY.exception();
     }
-    if (roles.containsKey(name)) {
+    if (state.roles().containsKey(name)) {
       throw RpcError.ROLE_ALREADY_EXIST.exception();
     }
     return put(Role.newBuilder().setName(ByteString.copyFromUtf8(name)).build());
@@ -282,14 +269,9 @@ final class AuthChange {
       throw RpcError.INVALID_AUTH_MGMT.exception();
     }
     var _ = role(name);
-    mutableRoles().remove(name);
-    changedRoles.add(name);
-    for (User user : before.users().values()) {
-      if (user.getRolesList().contains(name)) {
-        String holder = user.getName().toStringUtf8();
-        mutableUsers().put(holder, without(user, name));
-        changedUsers.add(holder);
-      }
+    setRole(name, null);
+    for (String holder : holders.get(name)) {
+      setUser(holder, without(user(holder), name));
     }
     return changed();
   }
@@ -343,7 +325,7 @@ final class AuthChange {
   }
 
   private Role role(String name) {
-    Role role = roles.get(name);
+    Role role = state.roles().get(name);
     if (role == null) {
       throw RpcError.ROLE_NOT_FOUND.exception();
     }
@@ -351,18 +333,13 @@ final class AuthChange {
   }
 
   private ApplyResult put(Role role) {
-    String name = role.getName().toStringUtf8();
-    mutableRoles().put(name, role);
-    changedRoles.add(name);
+    setRole(role.getName().toStringUtf8(), role);
     return changed();
   }
 
-  private Map<String, Role> mutableRoles() {
-    if (!rolesCopied) {
-      roles = new HashMap<>(roles);
-      rolesCopied = true;
-    }
-    return roles;
+  private void setRole(String name, @Nullable Role role) {
+    state = state.withRole(name, role);
+    changedRoles.add(name);
   }
 
   // ---- results ----------------------------------------------------------------------------------
@@ -376,7 +353,7 @@ final class AuthChange {
     return new ApplyResult.AuthDone(kvRevision);
   }
 
-  private ApplyResult names(List<String> names) {
+  private ApplyResult names(Collection<String> names) {
     return new ApplyResult.Names(kvRevision, names);
   }
 

@@ -1,5 +1,7 @@
 package dev.etcdj.core.statemachine.state;
 
+import com.google.common.collect.HashMultimap;
+import com.google.common.collect.SetMultimap;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.MessageLite;
@@ -15,6 +17,7 @@ import dev.etcdj.proto.authpb.User;
 import dev.etcdj.proto.check.InvariantViolation;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /// The current users and roles. They are replicated through Raft and stored in the backend
@@ -26,6 +29,10 @@ public final class AuthStore implements StatePart {
 
   // The apply loop replaces this snapshot on each change. The threads that serve requests read it.
   private volatile AuthState current = AuthState.INITIAL;
+
+  /// The names of the users that hold each role, so that deleting a role visits no other user. Only
+  /// the apply loop uses it.
+  private final SetMultimap<String, String> holders = HashMultimap.create();
 
   /// Is notified of logins and logouts. This field is set during startup, before the apply loop
   /// runs.
@@ -55,11 +62,13 @@ public final class AuthStore implements StatePart {
         Bucket.AUTH_ROLES,
         (name, row) -> roles.put(name.toStringUtf8(), parse(Role.parser(), row)));
     current =
-        new AuthState(
+        AuthState.of(
             enabled != null && enabled.length == 1 && enabled[0] == 1,
             revision == null ? AuthState.INITIAL.revision() : RowKeys.authRevision(revision),
             users,
             roles);
+    holders.clear();
+    users.keySet().forEach(name -> forEachRole(current, name, holders::put));
     // Simple tokens are kept only in memory, so they become invalid when the users are reloaded
     // from the store (AUTH-58).
     listener.allLoggedOut();
@@ -80,16 +89,25 @@ public final class AuthStore implements StatePart {
   /// @throws dev.etcdj.proto.status.EtcdException if the command is refused, in which case nothing
   ///     has changed
   ApplyResult apply(AuthCommand command, long index, long kvRevision, WriteBatch batch) {
-    AuthChange change = new AuthChange(current, index, kvRevision);
+    AuthChange change = new AuthChange(current, holders, index, kvRevision);
     ApplyResult result = change.execute(command);
     AuthState after = change.after();
     AuthLog.applied(command, current, after);
     if (after != current) {
       write(current, after, change, batch);
+      for (String name : change.changedUsers()) {
+        forEachRole(current, name, holders::remove);
+        forEachRole(after, name, holders::put);
+      }
       current = after;
     }
     change.notifyListener(listener);
     return result;
+  }
+
+  private static void forEachRole(AuthState state, String name, BiConsumer<String, String> action) {
+    User user = state.users().getOrDefault(name, User.getDefaultInstance());
+    user.getRolesList().forEach(role -> action.accept(role, name));
   }
 
   private static void write(

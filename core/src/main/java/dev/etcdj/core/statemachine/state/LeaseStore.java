@@ -4,6 +4,7 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import dev.etcdj.core.statemachine.auth.LeaseKeys;
+import dev.etcdj.mvcc.KvStore;
 import dev.etcdj.mvcc.LeaseAttachments;
 import dev.etcdj.mvcc.backend.Bucket;
 import dev.etcdj.mvcc.backend.ReadView;
@@ -228,9 +229,24 @@ public final class LeaseStore implements LeaseAttachments, LeaseKeys, StatePart 
   }
 
   /// Returns the keys of a lease in byte order, or an empty list if the lease does not exist.
-  @Override
   public synchronized List<ByteString> keys(long id) {
     return attached.keysOf(id);
+  }
+
+  @Override
+  public synchronized @Nullable ByteString ceilingKey(long id, ByteString from) {
+    return attached.ceilingKey(id, from);
+  }
+
+  /// Returns the memory that one response with the keys of a lease needs.
+  public synchronized long listingBytes(long id) {
+    return listingBytes(attached.countOf(id), attached.keyBytesOf(id));
+  }
+
+  /// Returns the memory that a response with `keys` keys of `keyBytes` in total needs. The keys
+  /// exist as objects, as the body of a message between members, and in the network's buffers.
+  public static long listingBytes(long keys, long keyBytes) {
+    return 80 * keys + 3 * keyBytes;
   }
 
   /// A summary of the keys that are attached to one lease.
@@ -284,7 +300,7 @@ public final class LeaseStore implements LeaseAttachments, LeaseKeys, StatePart 
 
   /// Returns the heap that the apply loop needs to delete the keys of one lease.
   public synchronized long deletionHeapBytes(long id) {
-    return attached.deletionBytesOf(id);
+    return KvStore.deletionHeapBytes(attached.countOf(id), attached.keyBytesOf(id));
   }
 
   /// The number of leases.

@@ -14,6 +14,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
+import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
@@ -28,10 +29,11 @@ class AuthStateTest {
   private static final LeaseKeys LEASES =
       new LeaseKeys() {
         @Override
-        public List<ByteString> keys(long lease) {
-          return lease == 1
-              ? List.of(key("a"), key("c"))
-              : lease == 2 ? List.of(key("a")) : List.of();
+        public @Nullable ByteString ceilingKey(long lease, ByteString from) {
+          List<String> keys =
+              lease == 1 ? List.of("a", "c") : lease == 2 ? List.of("a") : List.of();
+          String found = new TreeSet<>(keys).ceiling(from.toStringUtf8());
+          return found == null ? null : key(found);
         }
 
         @Override
@@ -61,7 +63,7 @@ class AuthStateTest {
   }
 
   private static AuthState state(boolean enabled, Map<String, Role> roles, String... rolesOfAlice) {
-    return new AuthState(
+    return AuthState.of(
         enabled,
         REVISION,
         Map.of("alice", user("alice", rolesOfAlice), "admin", user("admin", "root")),
@@ -220,9 +222,30 @@ class AuthStateTest {
             refusal(state, new AuthInfo("alice", REVISION), needed) == null,
             () -> needed + " with " + List.of(held) + " of " + roles);
         answers[may ? 1 : 0]++;
+
+        TreeSet<ByteString> attached =
+            new TreeSet<>(ByteString.unsignedLexicographicalComparator());
+        random.ints(random.nextInt(4), 0, keys.size()).forEach(at -> attached.add(keys.get(at)));
+        Permission lease = write ? new Permission.WriteLease(1) : new Permission.ReadLease(1);
+        assertEquals(
+            attached.stream().allMatch(key -> modelAllows(roles, held, write, key)),
+            state.refusal(new AuthInfo("alice", REVISION), lease, new OneLease(attached)) == null,
+            () -> lease + " of " + attached + " with " + List.of(held) + " of " + roles);
       }
     }
     assertEquals(2, java.util.Arrays.stream(answers).filter(count -> count > 1_000).count());
+  }
+
+  private record OneLease(TreeSet<ByteString> keys) implements LeaseKeys {
+    @Override
+    public @Nullable ByteString ceilingKey(long lease, ByteString from) {
+      return keys.ceiling(from);
+    }
+
+    @Override
+    public List<Long> ids() {
+      return List.of(1L);
+    }
   }
 
   private static boolean modelAllows(

@@ -1,6 +1,7 @@
 package dev.etcdj.core.statemachine.state;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNull;
 
 import com.google.protobuf.ByteString;
 import java.util.List;
@@ -64,6 +65,13 @@ class AttachedKeysTest {
       List<ByteString> expected = modelKeysOf(lease);
       assertEquals(expected, attached.keysOf(lease), "seed " + SEED);
       assertEquals(expected.size(), attached.countOf(lease), "seed " + SEED);
+      assertEquals(expected.stream().mapToLong(ByteString::size).sum(), attached.keyBytesOf(lease));
+      ByteString from = ByteString.EMPTY;
+      for (ByteString key : expected) {
+        assertEquals(key, attached.ceilingKey(lease, from), "seed " + SEED);
+        from = key.concat(ByteString.copyFrom(new byte[1]));
+      }
+      assertNull(attached.ceilingKey(lease, from), "seed " + SEED);
       if (!expected.isEmpty()) {
         assertEquals(commonPrefix(expected), attached.commonPrefixOf(lease), "seed " + SEED);
       }

@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.MessageLite;
 import dev.etcdj.core.consensus.propose.Proposal;
 import dev.etcdj.core.pipeline.CallErrors;
+import dev.etcdj.core.pipeline.ResponseMemory;
 import dev.etcdj.core.pipeline.Stage;
 import dev.etcdj.core.pipeline.StoreRead;
 import dev.etcdj.core.pipeline.UnaryLifecycle;
@@ -56,6 +57,7 @@ final class UnaryAdmission<Q extends MessageLite> extends CallAdmission<UnaryLif
   private @Nullable StoreRead read;
 
   private boolean responseReserved;
+  private @Nullable ListMemory list;
 
   /// The size of a response that waits for memory on the heap.
   private int builtBytes;
@@ -226,8 +228,18 @@ final class UnaryAdmission<Q extends MessageLite> extends CallAdmission<UnaryLif
   // ---- the response -----------------------------------------------------------------------------
 
   @Override
+  public ResponseMemory responseMemory() {
+    if (list == null) {
+      list = new ListMemory(control.admission, call);
+    }
+    return list;
+  }
+
+  @Override
   public boolean admitResponse(int bytes) {
-    if (responseReserved || account.tryAddSmallResponse(bytes)) {
+    if (responseReserved
+        || (list != null && list.shrinkTo(bytes))
+        || account.tryAddSmallResponse(bytes)) {
       return true;
     }
     MemoryQueue.Outcome outcome = account.response(this).resizeBuilt(bytes);
@@ -254,6 +266,9 @@ final class UnaryAdmission<Q extends MessageLite> extends CallAdmission<UnaryLif
     releaseQuota(null);
     read = null;
     account.close();
+    if (list != null) {
+      list.callClosed();
+    }
   }
 
   // ---- for the limiters -------------------------------------------------------------------------

@@ -8,8 +8,6 @@ import dev.etcdj.core.statemachine.state.LeaseStore;
 import dev.etcdj.core.statemachine.state.ReplicatedState;
 import dev.etcdj.mvcc.KvStore;
 import dev.etcdj.mvcc.txn.RangeQuery;
-import dev.etcdj.proto.authpb.Role;
-import dev.etcdj.proto.authpb.User;
 import dev.etcdj.proto.etcdserverpb.AlarmRequest;
 import dev.etcdj.proto.etcdserverpb.AuthRoleAddRequest;
 import dev.etcdj.proto.etcdserverpb.AuthRoleGrantPermissionRequest;
@@ -139,17 +137,9 @@ final class WriteSizes {
   }
 
   private void checkMetadata(MessageLite request) {
-    AuthState auth = state.auth().current();
-    long items = state.alarms().all().size();
-    long bytes = request.getSerializedSize();
-    for (User user : auth.users().values()) {
-      items += 2 + user.getRolesCount();
-      bytes += user.getSerializedSize();
-    }
-    for (Role role : auth.roles().values()) {
-      items += 2 + role.getKeyPermissionCount();
-      bytes += role.getSerializedSize();
-    }
+    AuthState.Size auth = state.auth().current().size();
+    long items = state.alarms().all().size() + auth.items();
+    long bytes = request.getSerializedSize() + auth.bytes();
     // Names are held as bytes and as text.
     if (items * ITEM_BYTES + 2 * bytes > limits.metadataBytes()) {
       throw RefusalReason.sizeLimitExceeded(

@@ -2,8 +2,8 @@
 ///
 /// Read in this order: [OverloadControl] (gives out the permits), `UnaryAdmission` and
 /// `StreamAdmission` (one call's permit), `WatchAdmission` (a watch's flow control), then
-/// [ReadScheduler] (where a read runs). `WriteSizes`, `QuotaCheck` and `ClientShedding` each decide
-/// one kind of refusal.
+/// [ReadScheduler] (where a read runs) and `ListMemory` (the memory of other lists). `WriteSizes`,
+/// `QuotaCheck` and `ClientShedding` each decide one kind of refusal.
 ///
 /// | thread | does | may block on |
 /// |---|---|---|

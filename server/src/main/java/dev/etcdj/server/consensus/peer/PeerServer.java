@@ -22,6 +22,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 import java.util.function.IntSupplier;
 
 /// The peer port: raft traffic, the member list and the version, and what other packages add
@@ -79,21 +80,37 @@ public final class PeerServer implements AutoCloseable {
     router.add(method, path, new Route.Buffered(maxBodyBytes, handler));
   }
 
-  /// Answers what other members post to `path`.
+  /// The memory for large responses.
+  @FunctionalInterface
+  public interface ResponseBudget {
+    /// Runs one of the two callbacks, now or later, on any thread.
+    ///
+    /// @param granted receives the action that gives the memory back
+    void reserve(long bytes, long maxWaitNanos, Consumer<Runnable> granted, Runnable refused);
+  }
+
+  /// Answers what other members post to `path`, with responses that need no reservation.
   public void answer(String path, PeerCalls.Handler answering) {
-    addHandler(
-        "POST",
-        path,
-        call -> {
-          CompletableFuture<HttpReply> reply = new CompletableFuture<>();
-          answering.serve(
-              call.body(),
-              (status, body) ->
-                  reply.complete(
-                      HttpReply.of(
-                          status, status == 200 ? PROTOBUF : "text/plain; charset=utf-8", body)));
-          return reply;
-        });
+    answer(path, answering, (_, _, granted, _) -> granted.accept(() -> {}), readTimeoutNanos);
+  }
+
+  /// Answers what other members post to `path`.
+  ///
+  /// @param timeoutNanos the longest that a member waits for a response. A reserved response waits
+  ///     no longer for its memory, or for the member to read it
+  public void answer(
+      String path, PeerCalls.Handler answering, ResponseBudget budget, long timeoutNanos) {
+    Route.Opener opener =
+        (exchange, head) ->
+            exchange.collectThen(
+                head,
+                DEFAULT_BODY_BYTES,
+                call -> {
+                  var response = new PeerResponse(exchange, loops.group(), budget, timeoutNanos);
+                  answering.serve(call.body(), response);
+                  return response.unreserved;
+                });
+    router.add("POST", path, new Route.Streamed(opener));
   }
 
   /// Begins to listen.

@@ -57,11 +57,12 @@ public final class ClusterOperations {
 
     @Override
     protected void read(UnaryCall<MemberListRequest> call) {
-      call.reply(
-          MemberListResponse.newBuilder()
-              .setHeader(headers.message(0))
-              .addAllMembers(messages(membership.members()))
-              .build());
+      call.replyWhenReserved(
+          () ->
+              MemberListResponse.newBuilder()
+                  .setHeader(headers.message(0))
+                  .addAllMembers(messages(membership.members()))
+                  .build());
     }
   }
 

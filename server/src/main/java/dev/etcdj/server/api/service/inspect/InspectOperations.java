@@ -158,9 +158,17 @@ public final class InspectOperations {
             response
                 .setField(response.getDescriptorForType().findFieldByName("header"), header.get())
                 .build();
-        call.loop().execute(() -> call.reply(complete));
+        call.loop().execute(() -> replyOrBuildAgain(call, complete));
       } catch (RuntimeException e) {
         call.failed(CallErrors.of(name(), e));
+      }
+    }
+
+    /// The size of a report is known only when it is built. So one that finds no room is dropped,
+    /// and is built again when its memory is reserved.
+    private void replyOrBuildAgain(UnaryCall<Q> call, Message response) {
+      if (call.responseMemory().reserve(response.getSerializedSize(), () -> read(call))) {
+        call.reply(response);
       }
     }
   }

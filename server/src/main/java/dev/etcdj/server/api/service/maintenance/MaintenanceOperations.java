@@ -66,7 +66,8 @@ public final class MaintenanceOperations {
 
     @Override
     protected void read(UnaryCall<StatusRequest> call) {
-      call.reply(reporter.status());
+      // The status lists the alarms.
+      call.replyWhenReserved(reporter::status);
     }
   }
 
@@ -293,11 +294,12 @@ public final class MaintenanceOperations {
 
     @Override
     protected void respond(UnaryCall<AlarmRequest> call, ApplyResult.Alarms result) {
-      call.reply(
-          AlarmResponse.newBuilder()
-              .setHeader(headers.message(result.revision()))
-              .addAllAlarms(result.alarms())
-              .build());
+      call.replyWhenReserved(
+          () ->
+              AlarmResponse.newBuilder()
+                  .setHeader(headers.message(result.revision()))
+                  .addAllAlarms(result.alarms())
+                  .build());
     }
   }
 }
