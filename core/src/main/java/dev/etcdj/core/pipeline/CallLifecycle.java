@@ -182,6 +182,11 @@ public abstract sealed class CallLifecycle<P extends Permit> implements Call
   }
 
   @Override
+  public final int tokenBytes() {
+    return origin.tokenBytes();
+  }
+
+  @Override
   public final boolean claimsToInspect() {
     return origin.claimsToInspect();
   }

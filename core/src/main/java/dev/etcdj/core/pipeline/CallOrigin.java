@@ -9,6 +9,12 @@ public interface CallOrigin {
   /// The client's credentials and address.
   Caller caller();
 
+  /// The heap that the call holds for the client's token, which may have any length.
+  default int tokenBytes() {
+    String token = caller().token();
+    return token == null ? 0 : token.length();
+  }
+
   /// Whether the client has sent the metadata `hasleader: true`. If so, the call must fail while
   /// this member has no leader (WATCH-100).
   boolean requiresLeader();

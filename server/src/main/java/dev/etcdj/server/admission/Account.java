@@ -1,6 +1,8 @@
 package dev.etcdj.server.admission;
 
+import dev.etcdj.core.refusal.RefusalReason;
 import dev.etcdj.proto.check.OwnedBy;
+import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.server.admission.memory.MemoryPool.Use;
 import org.jspecify.annotations.Nullable;
 
@@ -55,6 +57,16 @@ public final class Account {
       add(more);
     }
     return granted;
+  }
+
+  /// Counts heap without which a new call cannot begin, or closes the account.
+  ///
+  /// @throws EtcdException `too many requests`
+  public void addOrRefuse(long more) {
+    if (!tryAdd(more)) {
+      close();
+      throw RefusalReason.OPEN_CALLS.exception();
+    }
   }
 
   /// Whether the call may [#add] heap that it could do without.

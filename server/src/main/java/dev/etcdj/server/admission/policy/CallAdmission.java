@@ -16,6 +16,9 @@ import org.jspecify.annotations.Nullable;
 /// the check for a client that has stopped reading.
 @OwnedBy("event-loop")
 abstract class CallAdmission<C extends CallLifecycle<?>> implements Permit, Account.Owner {
+  /// The estimate for every call covers an ordinary token.
+  private static final int MAX_UNCOUNTED_TOKEN_BYTES = 1 << 10;
+
   final OverloadControl control;
   final C call;
   final Account account;
@@ -38,6 +41,15 @@ abstract class CallAdmission<C extends CallLifecycle<?>> implements Permit, Acco
         nested
             ? control.admission.acquireNested(requestClass, connection, loop, this)
             : control.admission.acquire(requestClass, connection, loop, this);
+    int tokenBytes = call.tokenBytes();
+    if (tokenBytes > MAX_UNCOUNTED_TOKEN_BYTES) {
+      // A nested call counts the token too, because it may outlive the call that it is made for.
+      if (nested) {
+        account.add(tokenBytes);
+      } else {
+        account.addOrRefuse(tokenBytes);
+      }
+    }
   }
 
   @Override

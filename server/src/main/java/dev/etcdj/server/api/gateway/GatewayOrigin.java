@@ -5,24 +5,29 @@ import dev.etcdj.core.pipeline.CallOrigin;
 import dev.etcdj.core.pipeline.Caller;
 import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.server.api.eventloop.CallLoop;
+import dev.etcdj.server.transport.grpcnetty.KeptHeaders;
 import dev.etcdj.server.transport.http.Route;
 import io.netty.handler.codec.http.HttpHeaders;
 import io.netty.util.concurrent.Future;
 import io.netty.util.concurrent.ScheduledFuture;
 import java.net.InetSocketAddress;
-import java.nio.charset.StandardCharsets;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /// What the headers of an HTTP request say about its caller, as the metadata of a gRPC call would.
+/// It keeps only the values that it needs, within the limits of [KeptHeaders].
 final class GatewayOrigin implements CallOrigin {
   private static final Pattern TIMEOUT = Pattern.compile("([0-9]{1,8})([HMSmun])");
   private static final long SILENCE_NANOS = TimeUnit.SECONDS.toNanos(10);
   private static final String METADATA = "Grpc-Metadata-";
 
-  private final HttpHeaders headers;
+  private final @Nullable String token;
+  private final @Nullable String timeout;
+  private final byte @Nullable [] clientApiVersion;
+  private final boolean requiresLeader;
+  private final int contentLength;
   private final Route.Exchange exchange;
   private final CallLoop loop = CallLoop.current(this::disconnect);
   private @Nullable ScheduledFuture<?> deadline;
@@ -30,24 +35,43 @@ final class GatewayOrigin implements CallOrigin {
   private long sentParts;
 
   GatewayOrigin(HttpHeaders headers, Route.Exchange exchange) {
-    this.headers = headers;
     this.exchange = exchange;
+    this.token = token(headers);
+    String time = headers.get("Grpc-Timeout");
+    this.timeout =
+        time == null
+            ? null
+            : time.substring(0, Math.min(time.length(), KeptHeaders.MAX_VALUE_BYTES));
+    String version = headers.get(METADATA + "client-api-version");
+    this.clientApiVersion = version == null ? null : KeptHeaders.bounded(version);
+    this.requiresLeader = "true".equals(headers.get(METADATA + "hasleader"));
+    this.contentLength =
+        exchange instanceof WebSocketExchange || headers.contains("Transfer-Encoding")
+            ? Integer.MAX_VALUE
+            : headers.getInt("Content-Length", Integer.MAX_VALUE);
+  }
+
+  private static @Nullable String token(HttpHeaders headers) {
+    String token = headers.get(METADATA + "token");
+    if (token == null) {
+      token = headers.get("Authorization");
+    }
+    return token == null ? headers.get(METADATA + "authorization") : token;
   }
 
   /// Runs `tooLate` when the caller does not wait any longer, if he has said how long he does.
   ///
   /// @throws EtcdException when what he has said is no time
   void startDeadline(Runnable tooLate) {
-    String text = headers.get("Grpc-Timeout");
-    if (text == null) {
+    if (timeout == null) {
       return;
     }
-    Matcher timeout = TIMEOUT.matcher(text);
-    if (!timeout.matches()) {
-      throw GatewayErrors.invalid("invalid grpc-timeout: " + text);
+    Matcher parts = TIMEOUT.matcher(timeout);
+    if (!parts.matches()) {
+      throw GatewayErrors.invalid("invalid grpc-timeout: " + timeout);
     }
     TimeUnit unit =
-        switch (timeout.group(2)) {
+        switch (parts.group(2)) {
           case "H" -> TimeUnit.HOURS;
           case "M" -> TimeUnit.MINUTES;
           case "S" -> TimeUnit.SECONDS;
@@ -55,7 +79,7 @@ final class GatewayOrigin implements CallOrigin {
           case "u" -> TimeUnit.MICROSECONDS;
           default -> TimeUnit.NANOSECONDS;
         };
-    long nanos = unit.toNanos(Long.parseLong(timeout.group(1)));
+    long nanos = unit.toNanos(Long.parseLong(parts.group(1)));
     if (nanos > 0) {
       deadline = loop.schedule(tooLate, nanos);
     }
@@ -77,9 +101,7 @@ final class GatewayOrigin implements CallOrigin {
 
   /// The length of the body, or `Integer.MAX_VALUE` if the client has not announced it.
   int contentLength() {
-    return exchange instanceof WebSocketExchange || headers.contains("Transfer-Encoding")
-        ? Integer.MAX_VALUE
-        : headers.getInt("Content-Length", Integer.MAX_VALUE);
+    return contentLength;
   }
 
   /// A part of the response has reached the socket.
@@ -105,25 +127,17 @@ final class GatewayOrigin implements CallOrigin {
 
   @Override
   public Caller caller() {
-    String token = headers.get(METADATA + "token");
-    if (token == null) {
-      token = headers.get("Authorization");
-    }
-    if (token == null) {
-      token = headers.get(METADATA + "authorization");
-    }
     return new Caller(token, null, exchange.client());
   }
 
   @Override
   public boolean requiresLeader() {
-    return "true".equals(headers.get(METADATA + "hasleader"));
+    return requiresLeader;
   }
 
   @Override
   public byte @Nullable [] clientApiVersion() {
-    String version = headers.get(METADATA + "client-api-version");
-    return version == null ? null : version.getBytes(StandardCharsets.ISO_8859_1);
+    return clientApiVersion;
   }
 
   @Override

@@ -3,6 +3,7 @@ package dev.etcdj.server.api.grpc;
 import dev.etcdj.core.pipeline.Caller;
 import dev.etcdj.server.admission.ConnectionCalls;
 import dev.etcdj.server.transport.call.ConnectionAttributes;
+import dev.etcdj.server.transport.grpcnetty.KeptHeaders;
 import dev.etcdj.server.transport.grpcnetty.RawMetadata;
 import io.grpc.Grpc;
 import io.grpc.Metadata;
@@ -37,13 +38,11 @@ final class CallMetadata {
     return metadata.get(API_VERSION);
   }
 
-  /// The first of several values (AUTH-40), of which `get` gives the last.
-  private static byte @Nullable [] first(Metadata metadata, Metadata.Key<byte[]> key) {
-    if (!metadata.containsKey(key)) {
-      return null;
-    }
-    Iterable<byte[]> values = metadata.getAll(key);
-    return values == null ? null : values.iterator().next();
+  /// The heap of the only values that may be long; see [KeptHeaders].
+  static int tokenBytes(Metadata metadata) {
+    byte[] token = metadata.get(TOKEN);
+    byte[] authorization = metadata.get(AUTHORIZATION);
+    return (token == null ? 0 : token.length) + (authorization == null ? 0 : authorization.length);
   }
 
   /// Returns the counter of the open calls on the connection of `call`.
@@ -53,9 +52,9 @@ final class CallMetadata {
 
   /// Who made `call`.
   static Caller caller(ServerCall<?, ?> call, Metadata metadata) {
-    byte[] token = first(metadata, TOKEN);
+    byte[] token = metadata.get(TOKEN);
     if (token == null) {
-      token = first(metadata, AUTHORIZATION);
+      token = metadata.get(AUTHORIZATION);
     }
     return new Caller(
         token == null ? null : new String(token, StandardCharsets.UTF_8),

@@ -36,6 +36,11 @@ abstract class GrpcOrigin<Q extends MessageLite> extends ServerCall.Listener<Inc
   }
 
   @Override
+  public final int tokenBytes() {
+    return CallMetadata.tokenBytes(metadata);
+  }
+
+  @Override
   public final boolean claimsToInspect() {
     return CallMetadata.claimsToInspect(metadata);
   }

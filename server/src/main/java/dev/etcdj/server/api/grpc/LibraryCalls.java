@@ -1,6 +1,7 @@
 package dev.etcdj.server.api.grpc;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import com.google.protobuf.MessageLite;
 import dev.etcdj.core.refusal.RefusalReason;
 import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.proto.status.RpcError;
@@ -42,7 +43,7 @@ final class LibraryCalls implements ServerInterceptor {
         _ -> {
           EtcdException refusal = admission.record(RefusalReason.OPEN_CALLS.exception());
           tracked.close(Statuses.of(refusal), new Metadata());
-          return MemoryBudget.CALL_BYTES;
+          return MemoryBudget.CALL_BYTES + CallMetadata.tokenBytes(headers) + tracked.requestBytes;
         };
     Account account;
     try {
@@ -52,6 +53,7 @@ final class LibraryCalls implements ServerInterceptor {
               CallMetadata.connectionCalls(call),
               LoopScheduler.current()::enqueue,
               owner);
+      account.addOrRefuse(CallMetadata.tokenBytes(headers));
     } catch (EtcdException refusal) {
       call.close(Statuses.of(admission.record(refusal)), new Metadata());
       return new ServerCall.Listener<>() {};
@@ -63,6 +65,20 @@ final class LibraryCalls implements ServerInterceptor {
       tracked.stop();
     }
     return new SimpleForwardingServerCallListener<>(listener) {
+      /// A health watch keeps the name that it was asked for, and reflection its last request.
+      @Override
+      public void onMessage(Q message) {
+        // A character of a string may take two bytes.
+        long more =
+            Math.max(0, 2L * ((MessageLite) message).getSerializedSize() - tracked.requestBytes);
+        if (account.tryAdd(more)) {
+          tracked.requestBytes += more;
+          super.onMessage(message);
+        } else {
+          var _ = owner.shed(more);
+        }
+      }
+
       @Override
       public void onComplete() {
         open.remove(tracked);
@@ -90,6 +106,9 @@ final class LibraryCalls implements ServerInterceptor {
   private static final class Tracked<Q, R> extends SimpleForwardingServerCall<Q, R> {
     @GuardedBy("this")
     private boolean ended;
+
+    /// What the account holds for its largest request. The loop of the call owns it.
+    private long requestBytes;
 
     Tracked(ServerCall<Q, R> call) {
       super(call);

@@ -2,7 +2,7 @@ package dev.etcdj.server.transport.direct;
 
 import dev.etcdj.proto.check.OwnedBy;
 import dev.etcdj.server.transport.grpcnetty.GrpcCodec;
-import dev.etcdj.server.transport.grpcnetty.RawMetadata;
+import dev.etcdj.server.transport.grpcnetty.KeptHeaders;
 import io.grpc.Attributes;
 import io.grpc.Metadata;
 import io.grpc.ServerMethodDefinition;
@@ -19,12 +19,10 @@ import io.netty.handler.codec.http2.Http2FrameListenerDecorator;
 import io.netty.handler.codec.http2.Http2Headers;
 import io.netty.handler.codec.http2.Http2Settings;
 import io.netty.handler.codec.http2.Http2Stream;
-import io.netty.util.AsciiString;
-import java.nio.charset.StandardCharsets;
-import java.util.Map;
 
 /// Takes the frames of the calls whose method is in [DirectMethods]. The frames of all other calls
-/// pass through to grpc-java's server. The port has already checked the headers.
+/// pass through to grpc-java's server. The port has already checked the headers. Calls of both
+/// kinds get only the [KeptHeaders].
 @OwnedBy("event-loop")
 public final class DirectCalls extends Http2FrameListenerDecorator {
   private final Http2Connection connection;
@@ -77,11 +75,12 @@ public final class DirectCalls extends Http2FrameListenerDecorator {
       throws Http2Exception {
     ServerMethodDefinition<?, ?> method = methods.at(headers.path());
     if (method == null) {
-      listener.onHeadersRead(ctx, id, headers, dependency, weight, exclusive, padding, ends);
+      Http2Headers kept = KeptHeaders.forLibrary(headers);
+      listener.onHeadersRead(ctx, id, kept, dependency, weight, exclusive, padding, ends);
       return;
     }
     Http2Stream stream = connection.stream(id);
-    Metadata metadata = metadata(headers);
+    Metadata metadata = KeptHeaders.metadata(headers);
     ServerStreamTracer tracer = methods.tracer(method.getMethodDescriptor(), metadata);
     DirectCall<?, ?> call =
         DirectMethods.isUnary(method)
@@ -103,26 +102,6 @@ public final class DirectCalls extends Http2FrameListenerDecorator {
     }
     call.received(data, padding, ends);
     return 0;
-  }
-
-  /// Leaves out binary headers and those that come with every call, because no handler reads them.
-  private static Metadata metadata(Http2Headers headers) {
-    byte[][] pairs = new byte[2 * headers.size()][];
-    int filled = 0;
-    for (Map.Entry<CharSequence, CharSequence> header : headers) {
-      String name = header.getKey().toString();
-      switch (name) {
-        case ":path", ":method", ":scheme", ":authority", "te" -> {}
-        case "content-type", "user-agent", "grpc-accept-encoding" -> {}
-        default -> {
-          if (!name.endsWith(Metadata.BINARY_HEADER_SUFFIX)) {
-            pairs[filled++] = name.getBytes(StandardCharsets.ISO_8859_1);
-            pairs[filled++] = AsciiString.of(header.getValue()).toByteArray();
-          }
-        }
-      }
-    }
-    return RawMetadata.of(filled / 2, pairs);
   }
 
   private void aborted(Http2Stream stream, Status why) {

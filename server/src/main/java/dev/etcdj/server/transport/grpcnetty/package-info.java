@@ -2,6 +2,7 @@
 ///
 /// Read in this order: [dev.etcdj.server.transport.grpcnetty.GrpcCodec] (one connection's HTTP/2
 /// codec), [dev.etcdj.server.transport.grpcnetty.RawMetadata] (headers as bytes),
+/// [dev.etcdj.server.transport.grpcnetty.KeptHeaders] (which of them a call keeps),
 /// [dev.etcdj.server.transport.grpcnetty.PackedMessages] with
 /// [dev.etcdj.server.transport.grpcnetty.MessageBuffers] (several messages in one write),
 /// `MessageWrites` with `MessageFrames` (one message in each DATA frame).

@@ -82,6 +82,10 @@ public final class HttpServerHandler extends ChannelInboundHandlerAdapter
   }
 
   private final HttpServerOptions options;
+
+  /// Null on an HTTP/2 stream, which has no decoder.
+  private final @Nullable HttpHeads heads;
+
   private ChannelHandlerContext ctx;
   private State state = State.READING;
   private boolean keepAlive;
@@ -98,23 +102,33 @@ public final class HttpServerHandler extends ChannelInboundHandlerAdapter
   private Route.@Nullable Body body;
 
   @SuppressWarnings("NullAway.Init") // ctx is set when the handler is added
-  private HttpServerHandler(HttpServerOptions options) {
+  private HttpServerHandler(HttpServerOptions options, @Nullable HttpHeads heads) {
+    this.heads = heads;
     this.options = options;
   }
 
   /// Puts an HTTP/1.1 server behind the handler of `after`. The channel is read on demand from
   /// here on.
   public static void install(ChannelHandlerContext after, HttpServerOptions options) {
-    installWithoutCodec(after, options);
-    after.pipeline().addAfter(after.name(), "http-codec", new HttpServerCodec(decoderConfig()));
+    HttpHeads heads = new HttpHeads(after, options.memory());
+    install(after, options, heads);
+    after
+        .pipeline()
+        .addAfter(after.name(), "http-codec", new HttpServerCodec(decoderConfig(heads)))
+        .addAfter(after.name(), "http-heads", heads);
   }
 
   /// As [#install], for a channel that reads and writes [HttpObject]s.
   public static void installWithoutCodec(ChannelHandlerContext after, HttpServerOptions options) {
+    install(after, options, null);
+  }
+
+  private static void install(
+      ChannelHandlerContext after, HttpServerOptions options, @Nullable HttpHeads heads) {
     ChannelPipeline pipeline = after.pipeline();
     after.channel().config().setAutoRead(false);
     String previous = after.name();
-    pipeline.addAfter(previous, "http-handler", new HttpServerHandler(options));
+    pipeline.addAfter(previous, "http-handler", new HttpServerHandler(options, heads));
     if (options.idleNanos() > 0) {
       // It stands before TLS, so that the bytes of a slow handshake count as progress.
       pipeline.addFirst(
@@ -124,8 +138,10 @@ public final class HttpServerHandler extends ChannelInboundHandlerAdapter
 
   /// Like Go, it takes a bare LF in the head, which scripts with `nc` send, and a Content-Length
   /// that is repeated with the same value.
-  private static HttpDecoderConfig decoderConfig() {
+  private static HttpDecoderConfig decoderConfig(HttpHeads heads) {
     return new HttpDecoderConfig()
+        .setHeadersFactory(heads)
+        .setTrailersFactory(heads)
         .setMaxInitialLineLength(MAX_LINE_BYTES)
         .setMaxHeaderSize(MAX_HEADER_BYTES)
         .setMaxChunkSize(MAX_PIECE_BYTES)
@@ -158,6 +174,9 @@ public final class HttpServerHandler extends ChannelInboundHandlerAdapter
 
   @Override
   public void channelRead(ChannelHandlerContext context, Object message) {
+    if (heads != null) {
+      heads.decoded((HttpObject) message);
+    }
     early.add((HttpObject) message);
     deliver();
   }
@@ -178,6 +197,9 @@ public final class HttpServerHandler extends ChannelInboundHandlerAdapter
       }
     }
     delivering = false;
+    if (heads != null && early.isEmpty()) {
+      heads.taken();
+    }
     if (reading) {
       ctx.read();
     }
@@ -377,6 +399,9 @@ public final class HttpServerHandler extends ChannelInboundHandlerAdapter
     reading = false;
     if (ctx.pipeline().get("http-idle") != null) {
       ctx.pipeline().remove("http-idle");
+    }
+    if (heads != null) {
+      ctx.pipeline().remove(heads);
     }
     return ctx;
   }

@@ -23,7 +23,6 @@ final class CallHeaders extends Http2FrameListenerDecorator {
   private static final AsciiString GRPC = AsciiString.of("application/grpc");
   private static final AsciiString GZIP = AsciiString.of(Gzip.NAME);
   private static final AsciiString ENCODING = AsciiString.of("grpc-encoding");
-  private static final AsciiString ACCEPT_ENCODING = AsciiString.of("grpc-accept-encoding");
 
   /// An error quotes this much of a header, so that it stays within the client's limit on headers.
   private static final int MAX_QUOTED_CHARS = 200;
@@ -106,8 +105,7 @@ final class CallHeaders extends Http2FrameListenerDecorator {
     }
     headers.remove(ENCODING);
     if (gzip) {
-      // grpc-go responds in the request's encoding; grpc-java only if the client lists it.
-      headers.add(ENCODING, GZIP).add(ACCEPT_ENCODING, GZIP);
+      headers.add(ENCODING, GZIP);
     }
     return true;
   }

@@ -138,7 +138,9 @@ public final class ClientPort implements AutoCloseable {
     for (BoundSocket socket : sockets) {
       ListenPoint point = socket.point();
       HttpServerOptions options =
-          served.router == null ? null : new HttpServerOptions(served.router, limits.headerNanos);
+          served.router == null
+              ? null
+              : new HttpServerOptions(served.router, limits.headerNanos, served.memory);
       var negotiator =
           new PortNegotiator(
               point,

@@ -2,6 +2,7 @@ package dev.etcdj.server.transport.port;
 
 import dev.etcdj.proto.check.OwnedBy;
 import dev.etcdj.server.transport.call.ChannelTasks;
+import dev.etcdj.server.transport.call.HeadMemory;
 import dev.etcdj.server.transport.call.LoopScheduler.ConnectionSlices;
 import dev.etcdj.server.transport.http.ConnectionCounts;
 import dev.etcdj.server.transport.http.ConnectionLimit;
@@ -11,6 +12,7 @@ import io.netty.channel.ChannelHandlerContext;
 import io.netty.handler.codec.http2.Http2ConnectionHandler;
 import io.netty.handler.codec.http2.Http2Error;
 import io.netty.handler.codec.http2.Http2Exception;
+import io.netty.handler.codec.http2.Http2Flags;
 import io.netty.handler.codec.http2.Http2FrameTypes;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -23,7 +25,8 @@ import org.slf4j.LoggerFactory;
 /// scheduler can pause the connection between two batches. One read can hold thousands of frames.
 ///
 /// It also stops reading from a client that does not read its responses, and closes a connection
-/// that exceeds its [FrameAllowance]. It buffers at most the bytes of one read.
+/// that exceeds its [FrameAllowance]. It buffers at most the bytes of one read. It tells
+/// [HeadMemory] of a header block that the codec is collecting.
 @OwnedBy("event-loop")
 final class FrameBatches extends ChannelDuplexHandler {
   private static final Logger LOG = LoggerFactory.getLogger(FrameBatches.class);
@@ -45,6 +48,7 @@ final class FrameBatches extends ChannelDuplexHandler {
   private final ConnectionSlices slices;
   private final LongSupplier clock;
   private final FrameAllowance allowance;
+  private final HeadMemory heads;
 
   /// The bytes of the current frame's header that were seen.
   private int headerBytes;
@@ -53,6 +57,11 @@ final class FrameBatches extends ChannelDuplexHandler {
   private long header;
 
   private int payloadBytesLeft = PREFACE_BYTES;
+  /// The length of the header block to which the current frame belongs, if that block has several
+  /// frames, and whether this is its last one.
+  private int blockBytes;
+
+  private boolean blockEnds;
   private int batchFrames;
   private int batchBytes;
 
@@ -64,7 +73,9 @@ final class FrameBatches extends ChannelDuplexHandler {
   private boolean closed;
 
   /// @param codec follows this handler in the pipeline
-  FrameBatches(Http2ConnectionHandler codec, ConnectionSlices slices, LongSupplier clock) {
+  FrameBatches(
+      Http2ConnectionHandler codec, ConnectionSlices slices, LongSupplier clock, HeadMemory heads) {
+    this.heads = heads;
     this.codec = codec;
     this.slices = slices;
     this.clock = clock;
@@ -106,6 +117,11 @@ final class FrameBatches extends ChannelDuplexHandler {
         bytes.setIndex(end, all);
       } else {
         ctx.fireChannelRead(bytes);
+      }
+      if (blockBytes == 0 || (blockEnds && payloadBytesLeft == 0)) {
+        heads.release();
+      } else {
+        heads.hold(blockBytes);
       }
       if (allowance.asksForClock() && allowance.isExceeded(clock.getAsLong())) {
         closeFlood(ctx);
@@ -151,6 +167,12 @@ final class FrameBatches extends ChannelDuplexHandler {
     payloadBytesLeft = (int) (header >>> 16) & 0xffffff;
     int type = (byte) (header >>> 8);
     batchFrames++;
+    blockEnds = (header & Http2Flags.END_HEADERS) != 0;
+    if (type == Http2FrameTypes.CONTINUATION) {
+      blockBytes += payloadBytesLeft;
+    } else {
+      blockBytes = type == Http2FrameTypes.HEADERS && !blockEnds ? payloadBytesLeft : 0;
+    }
     allowance.charge(type, (byte) header, payloadBytesLeft);
     if (type == Http2FrameTypes.HEADERS && !hasRequested) {
       hasRequested = true;
@@ -225,6 +247,7 @@ final class FrameBatches extends ChannelDuplexHandler {
 
   private void discardInput() {
     closed = true;
+    heads.release();
     waiting.forEach(ByteBuf::release);
     waiting.clear();
   }

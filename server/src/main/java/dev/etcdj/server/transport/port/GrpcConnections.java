@@ -1,15 +1,19 @@
 package dev.etcdj.server.transport.port;
 
 import dev.etcdj.server.transport.call.ConnectionAttributes;
+import dev.etcdj.server.transport.call.HeadMemory;
 import dev.etcdj.server.transport.call.LoopScheduler;
 import dev.etcdj.server.transport.call.RequestBudget;
 import dev.etcdj.server.transport.direct.DirectCalls;
 import dev.etcdj.server.transport.direct.DirectMethods;
 import dev.etcdj.server.transport.grpcnetty.GrpcCodec;
+import dev.etcdj.server.transport.http.ConnectionCounts;
+import dev.etcdj.server.transport.http.ConnectionLimit;
 import dev.etcdj.server.transport.http.HttpServerOptions;
 import io.grpc.Attributes;
 import io.grpc.MethodDescriptor;
 import io.grpc.ServerServiceDefinition;
+import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelPipeline;
 import io.netty.channel.group.ChannelGroup;
@@ -64,7 +68,11 @@ final class GrpcConnections {
       @Nullable HttpServerOptions routes) {
     Http2ConnectionHandler http2 = codec.handler();
     LoopScheduler.ConnectionSlices slices = LoopScheduler.of(first.executor()).newConnection();
-    FrameBatches reads = new FrameBatches(http2, slices, limits.floodClock());
+    Channel channel = first.channel();
+    HeadMemory heads =
+        new HeadMemory(
+            requests, channel, () -> ConnectionLimit.end(channel, ConnectionCounts.End.FLOOD));
+    FrameBatches reads = new FrameBatches(http2, slices, limits.floodClock(), heads);
     Attributes attributes =
         ofPort.toBuilder()
             .set(ConnectionAttributes.READ_PAUSES, reads::pauses)
@@ -83,7 +91,7 @@ final class GrpcConnections {
 
     // The frame listeners, in the order in which they see a frame.
     List<Runnable> listeners = new ArrayList<>();
-    // Keeps the size of the HPACK table within the client's SETTINGS.
+    // Keeps the HPACK table small, and within the client's SETTINGS.
     listeners.add(() -> HeaderTableUpdates.install(http2));
     // Closes the connection if the client pings too often. Where etcd serves gRPC and HTTP with
     // TLS, Go's HTTP/2 server reads the pings, and accepts all.

@@ -11,7 +11,9 @@ import io.netty.handler.codec.http2.Http2Exception;
 import io.netty.handler.codec.http2.Http2FrameListenerDecorator;
 import io.netty.handler.codec.http2.Http2Settings;
 
-/// Keeps the HPACK encoder from announcing a table size that the client no longer allows.
+/// Keeps the HPACK encoder from announcing a table size that the client no longer allows, and from
+/// using more than the default size. Error texts quote requests, so a client that allows a large
+/// table could fill the heap with it.
 ///
 /// Netty queues one size update for each SETTINGS frame until the next header block. If two frames
 /// lower the size, the first update exceeds the client's present limit, which is a compression
@@ -19,6 +21,9 @@ import io.netty.handler.codec.http2.Http2Settings;
 /// the present size (RFC 7541, 4.2).
 @OwnedBy("event-loop")
 final class HeaderTableUpdates extends Http2FrameListenerDecorator {
+  /// RFC 9113, 6.5.2.
+  private static final int DEFAULT_HEADER_TABLE_SIZE = 4_096;
+
   private final DefaultHttp2HeadersEncoder hpack;
   private boolean sizeWasSet;
 
@@ -37,7 +42,7 @@ final class HeaderTableUpdates extends Http2FrameListenerDecorator {
   public void onSettingsRead(ChannelHandlerContext ctx, Http2Settings settings)
       throws Http2Exception {
     if (settings.headerTableSize() != null) {
-      if (sizeWasSet) {
+      if (sizeWasSet || settings.headerTableSize() > DEFAULT_HEADER_TABLE_SIZE) {
         replaceQueuedUpdates();
       }
       sizeWasSet = true;
@@ -46,7 +51,7 @@ final class HeaderTableUpdates extends Http2FrameListenerDecorator {
   }
 
   private void replaceQueuedUpdates() throws Http2Exception {
-    long size = hpack.maxHeaderTableSize();
+    long size = Math.min(hpack.maxHeaderTableSize(), DEFAULT_HEADER_TABLE_SIZE);
     // Netty queues an update only for a change, so the size must not be 0 before it is set to 0.
     hpack.maxHeaderTableSize(1);
     ByteBuf discarded = Unpooled.buffer();

@@ -38,7 +38,8 @@ import org.jspecify.annotations.Nullable;
 /// number: beyond [#UNCOUNTED_STREAMS], what a stream holds counts against the [RequestBudget].
 @OwnedBy("event-loop")
 final class HttpStreams extends Http2FrameListenerDecorator {
-  /// These need no memory of the budget, so that probes are served when it is used up.
+  /// These need no memory of the budget, so that probes are served when it is used up. A stream
+  /// with large headers always needs it.
   static final int UNCOUNTED_STREAMS = 100;
 
   /// Admission limits the JSON gateway, but not buffered routes like `/metrics`. So many requests
@@ -152,13 +153,14 @@ final class HttpStreams extends Http2FrameListenerDecorator {
 
   private HttpStreamChannel open(
       ChannelHandlerContext ctx, Http2Stream stream, Http2Headers headers) {
-    var channel =
-        new HttpStreamChannel(ctx, codec, stream, memory, ++openStreams > UNCOUNTED_STREAMS);
-    stream.setProperty(channelKey, channel);
+
     int headerBytes = headers.path() == null ? 0 : headers.path().length();
     for (Map.Entry<CharSequence, CharSequence> field : headers) {
       headerBytes += FIELD_OVERHEAD_BYTES + field.getKey().length() + field.getValue().length();
     }
+    boolean counted = ++openStreams > UNCOUNTED_STREAMS || headerBytes > RequestBudget.LIGHT_BYTES;
+    var channel = new HttpStreamChannel(ctx, codec, stream, memory, counted);
+    stream.setProperty(channelKey, channel);
     HttpRequest head =
         headerBytes > MAX_HEADER_BYTES ? invalid(new TooLongHttpHeaderException()) : head(headers);
     if (!channel.accept(STREAM_BYTES + headerBytes)) {

@@ -5,6 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.etcdj.server.admission.RequestMemory;
+import dev.etcdj.server.transport.call.HeadMemory;
 import dev.etcdj.server.transport.call.LoopScheduler;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
@@ -47,7 +49,10 @@ class FrameBatchesTest {
   @BeforeEach
   void addHandlers() {
     var slices = LoopScheduler.of(channel.eventLoop()).newConnection();
-    channel.pipeline().addLast(new FrameBatches(codec, slices, clock::nanoTime), new Costly());
+    HeadMemory heads = new HeadMemory(new RequestMemory(1 << 20), channel, channel::close);
+    channel
+        .pipeline()
+        .addLast(new FrameBatches(codec, slices, clock::nanoTime, heads), new Costly());
   }
 
   private final class Costly extends ChannelInboundHandlerAdapter {

@@ -1,0 +1,56 @@
+package dev.etcdj.server.transport.call;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import dev.etcdj.server.admission.RequestMemory;
+import io.netty.channel.embedded.EmbeddedChannel;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/// Guarantee: large headers lose their memory only if their client is silent while others need it.
+///
+/// Method: a real budget, and a channel whose clock the test moves.
+class HeadMemoryTest {
+  private static final int HEAD_BYTES = 100_000;
+
+  private final RequestMemory budget = new RequestMemory(1 << 20);
+  private final EmbeddedChannel channel = new EmbeddedChannel();
+  private final HeadMemory heads = new HeadMemory(budget, channel, channel::close);
+
+  @BeforeEach
+  void hold() {
+    channel.freezeTime();
+    heads.hold(HEAD_BYTES);
+  }
+
+  private void passTenSeconds() {
+    channel.advanceTimeBy(10, TimeUnit.SECONDS);
+    channel.runScheduledPendingTasks();
+  }
+
+  @Test
+  void aSilentClientPaysOnlyWhenMemoryIsShort() {
+    passTenSeconds();
+    passTenSeconds();
+    assertTrue(channel.isOpen());
+
+    budget.newRequest(this).setArriving(1 << 20);
+    passTenSeconds();
+    assertFalse(channel.isOpen());
+    assertEquals(1 << 20, budget.bytes());
+  }
+
+  @Test
+  void aSlowClientKeepsItsMemory() {
+    budget.newRequest(this).setArriving(1 << 20);
+    for (int i = 0; i < 5; i++) {
+      passTenSeconds();
+      heads.hold(HEAD_BYTES);
+    }
+    assertTrue(channel.isOpen());
+    assertEquals((1 << 20) + HEAD_BYTES, budget.bytes());
+  }
+}
