@@ -62,10 +62,14 @@ public enum RefusalReason {
   /// @param remedy what the client can do, such as "split it"
   public static EtcdException sizeLimitExceeded(
       String subject, String limit, String size, String remedy) {
-    return new OverloadedException(
-        SIZE_LIMIT,
+    return sizeLimitExceeded(
         "etcdserver: %s exceeds the member's limit \"%s\" of %s; %s, or raise --memory-limit"
             .formatted(subject, limit, size, remedy));
+  }
+
+  /// Returns the error for [#SIZE_LIMIT] with a complete message, which names the limit.
+  public static EtcdException sizeLimitExceeded(String text) {
+    return new OverloadedException(SIZE_LIMIT, text);
   }
 
   /// Returns the error for a request with more than `max` protobuf fields.

@@ -6,6 +6,8 @@ import dev.etcdj.core.pipeline.CallErrors;
 import dev.etcdj.core.pipeline.LearnerPolicy;
 import dev.etcdj.core.pipeline.UnaryCall;
 import dev.etcdj.core.pipeline.UnaryOperation;
+import dev.etcdj.core.refusal.OverloadedException;
+import dev.etcdj.core.refusal.RefusalReason;
 import dev.etcdj.core.statemachine.auth.Permission;
 import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.proto.status.RpcError;
@@ -76,9 +78,14 @@ abstract class ComposedOperation<Q extends MessageLite, R extends MessageLite>
     }
   }
 
-  /// Errors of the calls within keep their text and lose their code (CONC-2), but for that of a
-  /// member that stops or cannot serve, which clients go by.
-  private static EtcdException ofComposed(EtcdException inner) {
+  /// Returns the client's error for the error of a nested call. It keeps its text and loses its
+  /// code (CONC-2), unless clients act on that code: the member stops or cannot serve, or the
+  /// request exceeds a size limit.
+  static EtcdException ofComposed(EtcdException inner) {
+    if (inner instanceof OverloadedException refused
+        && refused.reason() == RefusalReason.SIZE_LIMIT) {
+      return inner;
+    }
     return switch (inner.code()) {
       case CANCELED, DEADLINE_EXCEEDED, UNKNOWN -> inner;
       default ->

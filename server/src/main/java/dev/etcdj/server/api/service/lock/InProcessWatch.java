@@ -4,13 +4,13 @@ import dev.etcdj.core.pipeline.CallErrors;
 import dev.etcdj.core.pipeline.CallOrigin;
 import dev.etcdj.core.pipeline.StreamLifecycle;
 import dev.etcdj.core.pipeline.StreamTransport;
+import dev.etcdj.core.refusal.RefusalReason;
 import dev.etcdj.mvcc.watch.WatchStream;
 import dev.etcdj.proto.check.OwnedBy;
 import dev.etcdj.proto.etcdserverpb.WatchCreateRequest;
 import dev.etcdj.proto.etcdserverpb.WatchRequest;
 import dev.etcdj.proto.etcdserverpb.WatchResponse;
 import dev.etcdj.proto.status.EtcdException;
-import dev.etcdj.proto.status.RpcError;
 import dev.etcdj.proto.wire.WireMessage;
 import dev.etcdj.server.api.concurrency.RecipeClient;
 import java.util.ArrayDeque;
@@ -70,7 +70,7 @@ final class InProcessWatch implements StreamTransport, RecipeClient.Watching {
     WatchResponse response = InProcessClient.parse(message, WatchResponse.parser());
     if (response.getCancelReason().startsWith(WatchStream.TOO_MANY_WATCHERS)) {
       // A listener takes a cancellation for a compaction, and would watch again at once.
-      sendStatus(new EtcdException(RpcError.Code.RESOURCE_EXHAUSTED, response.getCancelReason()));
+      sendStatus(RefusalReason.sizeLimitExceeded(response.getCancelReason()));
     } else {
       listener.received(response);
     }
