@@ -1,17 +1,22 @@
 # Shared by the launchers: sourced, never run. Needs bash 3.2 and the tools that Linux and macOS share.
 # Results are left in variables: each `$(…)` is a process, and a short command would pay for it.
 
-# is_jdk HOME LOWEST HIGHEST: whether HOME holds a JDK of such a feature version; then it sets $JDK and
-# $JDK_FEATURE. Reads the `release` file, because starting java to ask it would cost more than the whole launcher.
+# is_jdk HOME LOWEST HIGHEST: whether HOME holds a JDK of such a feature version; then it sets $JDK, $JDK_VERSION
+# and $JDK_FEATURE. Reads the `release` file, because starting java to ask it would cost more than the whole launcher.
 is_jdk() {
   [ -x "$1/bin/java" ] || return 1
-  local line feature=''
+  local line version='' feature
   while IFS= read -r line; do
-    case $line in JAVA_VERSION=\"*) feature=${line#*\"}; break ;; esac
+    case $line in JAVA_VERSION=\"*) version=${line#*\"}; break ;; esac
   done 2>/dev/null <"$1/release"
-  feature=${feature%%[!0-9]*}
+  feature=${version%%[!0-9]*}
   [ -n "$feature" ] && [ "$feature" -ge "$2" ] && [ "$feature" -le "$3" ] || return 1
-  JDK=$1 JDK_FEATURE=$feature
+  JDK=$1 JDK_VERSION=${version%%\"*} JDK_FEATURE=$feature
+}
+
+# jdk_is_patched: whether $JDK is 25.0.5.1 or a later update of 25. ADR 2 lists the faults of the earlier ones.
+jdk_is_patched() {
+  case $JDK_VERSION in 25.0.5.[1-9]* | 25.0.[6-9]* | 25.0.[1-9][0-9]*) ;; *) return 1 ;; esac
 }
 
 # search_jdk LOWEST HIGHEST: looks in the usual folders, then in Maven's toolchains, then at java on PATH.
@@ -50,6 +55,8 @@ find_jdk25() { take_jdk25 && printf '%s\n' "$JDK"; }
 begin_flags() {
   flags=()
   [ "$JDK_FEATURE" = 25 ] || flags=(-XX:+IgnoreUnrecognizedVMOptions)
+  # The intrinsic of the Base64 decoder can write beyond its array (CVE-2026-114938), and libraries call it.
+  jdk_is_patched || flags+=(-XX:-UseBASE64Intrinsics)
 }
 
 # use_native_libraries: adds to `flags` where a package has its native libraries. Each library would

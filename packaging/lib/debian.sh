@@ -24,11 +24,15 @@ debian_files() {
   echo "$folder"
 }
 
-# debian_jdk ARCHITECTURE: prints the home of Debian's JDK 25.
+# debian_jdk ARCHITECTURE: prints the home of Debian's JDK 25. Its links lead to the unpacked settings, not to the machine's.
 debian_jdk() {
-  local folder
-  folder=$(debian_files jdk "$1" 7 openjdk-25-jdk-headless) || return 1
-  echo "$folder/usr/lib/jvm/java-25-openjdk-$(debian_name "$1")"
+  local folder home link
+  folder=$(debian_files jdk "$1" 1 openjdk-25-jdk-headless) || return 1
+  home=$folder/usr/lib/jvm/java-25-openjdk-$(debian_name "$1")
+  while IFS= read -r link; do
+    ln -sfn "$folder$(readlink "$link")" "$link" || return 1
+  done < <(find "$home" -lname '/etc/java-25-openjdk/*')
+  echo "$home"
 }
 
 # write_deb TREE ARCHITECTURE VERSION FILE
@@ -57,7 +61,8 @@ write_deb() {
     install -D -m 644 "$1/completions/$program.fish" "$files/usr/share/fish/vendor_completions.d/$program.fish"
   done
   cp "$ROOT"/packaging/debian/{conffiles,postinst,prerm} "$files/DEBIAN/"
-  glibc=$(grep -rahoE --include='*.so' --include=java 'GLIBC_2\.[0-9]+' "$1" | sort -uV | tail -n 1)
+  # A version after "@" is part of a name for debuggers, which the loader does not read.
+  glibc=$(grep -rahoE --include='*.so' --include=java '@?GLIBC_2\.[0-9]+' "$1" | grep -v @ | sort -uV | tail -n 1)
   cat >"$files/DEBIAN/control" <<CONTROL
 Package: etcd-j
 Version: $version

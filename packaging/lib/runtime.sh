@@ -13,9 +13,30 @@ needed_modules() {
   echo "$found,$providers,jdk.jfr,jdk.management,jdk.naming.dns,jdk.net"
 }
 
+# allow_older_glibc FOLDER: lets the programs and libraries of Debian's JDK run with glibc 2.34.
+allow_older_glibc() { "$JDK/bin/java" "$ROOT/packaging/lib/OlderGlibc.java" "$1"; }
+
+# runtime_jdk ARCHITECTURE: prints the home of the JDK from which a runtime is made by default. It is $JDK if that
+# is for this architecture and may be shipped, and else Debian's.
+runtime_jdk() {
+  local home
+  if [ "$1" = "$(uname -m)" ] && jdk_is_patched; then echo "$JDK"; return; fi
+  command -v mmdebstrap >/dev/null ||
+    { echo "a package needs JDK 25.0.5.1 or a later update: install one, or mmdebstrap to take Debian's" >&2; return 1; }
+  home=$(debian_jdk "$1") && allow_older_glibc "$home" && echo "$home"
+}
+
+# require_patched_jdk HOME: fails with a line on stderr unless a package may ship this JDK.
+require_patched_jdk() (
+  is_jdk "$1" 25 25 && jdk_is_patched && return
+  echo "$1 is not JDK 25.0.5.1 or a later update of 25, which a package needs" >&2
+  return 1
+)
+
 # add_runtime TREE ARCHITECTURE TARGET_JDK MODULES: writes TREE/jre and TREE/lib/native.
 add_runtime() {
   local tree=$1 architecture=$2 target=$3 options=() jlink
+  require_patched_jdk "$target" || return 1
   grep -qE "^OS_ARCH=\"(${architecture/x86_64/x86_64|amd64})\"" "$target/release" ||
     { echo "$target is not a JDK for $architecture" >&2; return 1; }
   if [ "$architecture" = "$(uname -m)" ]; then
@@ -29,6 +50,7 @@ add_runtime() {
   fi
   "$jlink" -J-XX:+UseSerialGC "${options[@]}" --add-modules "$4" --output "$tree/jre" \
     --strip-java-debug-attributes --no-header-files --no-man-pages --compress zip-6 >&2
+  allow_older_glibc "$tree/jre"
   add_native_libraries "$tree" "$architecture"
   chmod -R u=rwX,go=rX "$tree"
 }
