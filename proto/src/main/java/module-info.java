@@ -34,6 +34,7 @@ module dev.etcdj.proto {
       dev.etcdj.client,
       etcd.j.server;
   exports dev.etcdj.proto.text to
+      etcd.j.core,
       etcd.j.server;
   exports dev.etcdj.proto.wire to
       etcd.j.core,

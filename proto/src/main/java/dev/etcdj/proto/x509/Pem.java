@@ -1,5 +1,6 @@
 package dev.etcdj.proto.x509;
 
+import dev.etcdj.proto.text.Base64Text;
 import dev.etcdj.proto.text.TextFiles;
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;
@@ -11,7 +12,6 @@ import java.security.PrivateKey;
 import java.security.cert.CertificateParsingException;
 import java.security.spec.PKCS8EncodedKeySpec;
 import java.util.ArrayList;
-import java.util.Base64;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.regex.Matcher;
@@ -108,7 +108,7 @@ public final class Pem {
     for (Matcher block = BLOCK.matcher(text); block.find(); ) {
       if (block.group(1).matches(label)) {
         try {
-          blocks.add(Base64.getMimeDecoder().decode(block.group(2)));
+          blocks.add(Base64Text.decodeMime(block.group(2)));
         } catch (IllegalArgumentException skipped) {
           continue;
         }

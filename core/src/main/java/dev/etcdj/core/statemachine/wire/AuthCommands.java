@@ -5,6 +5,7 @@ import dev.etcdj.core.statemachine.state.AuthCommand;
 import dev.etcdj.proto.etcdserverpb.AuthUserAddRequest;
 import dev.etcdj.proto.etcdserverpb.AuthUserChangePasswordRequest;
 import dev.etcdj.proto.etcdserverpb.InternalRaftRequest;
+import dev.etcdj.proto.text.Base64Text;
 import java.nio.charset.StandardCharsets;
 import java.util.Base64;
 import org.jspecify.annotations.Nullable;
@@ -79,7 +80,7 @@ public final class AuthCommands {
   /// valid base64.
   private static @Nullable ByteString hash(String base64) {
     try {
-      return ByteString.copyFrom(Base64.getDecoder().decode(base64));
+      return ByteString.copyFrom(Base64Text.decode(base64));
     } catch (IllegalArgumentException e) {
       return null;
     }

@@ -4,11 +4,11 @@ import com.google.protobuf.ByteString;
 import dev.etcdj.core.refusal.RefusalReason;
 import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.proto.status.RpcError;
+import dev.etcdj.proto.text.Base64Text;
 import dev.etcdj.server.transport.call.RequestBudget;
 import io.netty.buffer.ByteBuf;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
-import java.util.Base64;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -92,9 +92,7 @@ final class JsonBody {
   ByteString firstKey() {
     int length = Math.min(pendingBytes(), MAX_CHECKED_PREFIX_BYTES);
     Matcher key = KEY.matcher(new String(bytes, begin, length, StandardCharsets.ISO_8859_1));
-    return key.find()
-        ? ByteString.copyFrom(Base64.getDecoder().decode(key.group(1)))
-        : ByteString.EMPTY;
+    return key.find() ? ByteString.copyFrom(Base64Text.decode(key.group(1))) : ByteString.EMPTY;
   }
 
   /// Drops what was not taken yet.

@@ -6,6 +6,7 @@ import com.google.gson.JsonPrimitive;
 import com.google.gson.Strictness;
 import com.google.gson.stream.JsonReader;
 import com.google.gson.stream.JsonToken;
+import com.google.protobuf.ByteString;
 import com.google.protobuf.Descriptors.Descriptor;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Descriptors.FieldDescriptor.JavaType;
@@ -15,6 +16,7 @@ import com.google.protobuf.Message;
 import com.google.protobuf.UnsafeByteOperations;
 import com.google.protobuf.util.JsonFormat;
 import dev.etcdj.proto.status.EtcdException;
+import dev.etcdj.proto.text.Base64Text;
 import java.io.ByteArrayInputStream;
 import java.io.EOFException;
 import java.io.IOException;
@@ -23,7 +25,6 @@ import java.io.Reader;
 import java.io.StringReader;
 import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
-import java.util.Base64;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
@@ -118,6 +119,8 @@ final class JsonDecoder {
         list(field, message);
       } else if (field.getJavaType() == JavaType.MESSAGE) {
         message.setField(field, message(message.newBuilderForField(field)));
+      } else if (field.getJavaType() == JavaType.BYTE_STRING) {
+        message.setField(field, bytes(field));
       } else if (scalar(field) instanceof JsonPrimitive value) {
         merge(field, value, message);
       }
@@ -143,6 +146,10 @@ final class JsonDecoder {
         message.addRepeatedField(field, message(message.newBuilderForField(field)));
         continue;
       }
+      if (field.getJavaType() == JavaType.BYTE_STRING) {
+        message.addRepeatedField(field, bytes(field));
+        continue;
+      }
       JsonArray values = new JsonArray();
       while (in.hasNext() && values.size() < MAX_VALUES_PER_CALL) {
         if (scalar(field) instanceof JsonPrimitive value) {
@@ -158,7 +165,19 @@ final class JsonDecoder {
     in.endArray();
   }
 
-  /// Reads a value if its JSON type suits the field. `JsonFormat` would take `1234` for base64.
+  /// `JsonFormat` would copy a long value five times, and give it to the JDK's Base64 decoder.
+  private ByteString bytes(FieldDescriptor field) throws IOException {
+    if (in.peek() != JsonToken.STRING) {
+      throw invalidValue(field);
+    }
+    try {
+      return UnsafeByteOperations.unsafeWrap(Base64Text.decodeJson(in.nextString()));
+    } catch (IllegalArgumentException e) {
+      throw invalidValue(field);
+    }
+  }
+
+  /// Reads a value if its JSON type suits the field. `JsonFormat` would take `1234` for a string.
   ///
   /// @return null for a name that the field's enum does not have
   private @Nullable JsonPrimitive scalar(FieldDescriptor field) throws IOException {
@@ -179,9 +198,8 @@ final class JsonDecoder {
         switch (type) {
           case INT, LONG, FLOAT, DOUBLE -> NUMBER.matcher(text).matches();
           case STRING -> quoted && StandardCharsets.UTF_8.newEncoder().canEncode(text);
-          case BYTE_STRING -> quoted;
           case ENUM -> true;
-          case BOOLEAN, MESSAGE -> false;
+          case BOOLEAN, BYTE_STRING, MESSAGE -> false;
         };
     if (!suits) {
       throw invalidValue(field);
@@ -190,16 +208,6 @@ final class JsonDecoder {
   }
 
   private void merge(FieldDescriptor field, JsonElement value, Message.Builder message) {
-    if (field.getJavaType() == JavaType.BYTE_STRING && !field.isRepeated()) {
-      // On its way through `JsonFormat` a long value is copied five times.
-      try {
-        byte[] bytes = Base64.getDecoder().decode(value.getAsString());
-        message.setField(field, UnsafeByteOperations.unsafeWrap(bytes));
-        return;
-      } catch (IllegalArgumentException notStandardBase64) {
-        // `JsonFormat` knows the other forms.
-      }
-    }
     try {
       PARSER.merge("{\"" + field.getName() + "\":" + value + "}", message);
     } catch (InvalidProtocolBufferException e) {

@@ -1,9 +1,9 @@
 package dev.etcdj.server.config.flags;
 
+import dev.etcdj.proto.text.Base64Text;
 import java.math.BigInteger;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
-import java.util.Base64;
 import java.util.Collections;
 import java.util.IdentityHashMap;
 import java.util.List;
@@ -214,7 +214,7 @@ final class YamlDocument {
     String text = node.getValue();
     if (node.getTag().equals(Tag.BINARY)) {
       try {
-        return new String(Base64.getMimeDecoder().decode(text), StandardCharsets.UTF_8);
+        return new String(Base64Text.decodeMime(text), StandardCharsets.UTF_8);
       } catch (IllegalArgumentException e) {
         throw new YAMLException("!!binary value contains invalid base64 data", e);
       }

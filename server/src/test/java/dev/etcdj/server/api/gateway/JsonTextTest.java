@@ -13,6 +13,7 @@ import dev.etcdj.proto.etcdserverpb.AlarmResponse;
 import dev.etcdj.proto.etcdserverpb.AlarmType;
 import dev.etcdj.proto.etcdserverpb.AuthenticateRequest;
 import dev.etcdj.proto.etcdserverpb.LeaseGrantRequest;
+import dev.etcdj.proto.etcdserverpb.LeaseTimeToLiveResponse;
 import dev.etcdj.proto.etcdserverpb.PutRequest;
 import dev.etcdj.proto.etcdserverpb.RangeRequest;
 import dev.etcdj.proto.etcdserverpb.TxnRequest;
@@ -101,6 +102,17 @@ class JsonTextTest {
     EtcdException refused =
         assertThrows(EtcdException.class, () -> read(twice, TxnRequest.getDefaultInstance()));
     assertTrue(refused.text().startsWith("oneof etcdserverpb.RequestOp.request is already set"));
+  }
+
+  @Test
+  void bytesMayHaveLineBreaksOrTheAlphabetForUrls() {
+    ByteString abc = ByteString.copyFromUtf8("abc");
+    assertEquals(
+        PutRequest.newBuilder().setKey(abc).setValue(ByteString.fromHex("fbff")).build(),
+        read("{\"key\":\"YW\\r\\nJj\",\"value\":\"-_8\"}", PutRequest.getDefaultInstance()));
+    assertEquals(
+        LeaseTimeToLiveResponse.newBuilder().addKeys(abc).addKeys(abc).build(),
+        read("{\"keys\":[\"YWJj\",\"YWJj\\n\"]}", LeaseTimeToLiveResponse.getDefaultInstance()));
   }
 
   /// Either would be stored with a replacement character, so that two passwords become one.
