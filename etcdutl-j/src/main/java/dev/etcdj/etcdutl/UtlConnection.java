@@ -9,7 +9,6 @@ import dev.etcdj.etcdctl.flags.Flag;
 import dev.etcdj.etcdctl.flags.FlagParser;
 import dev.etcdj.etcdctl.flags.GlobalFlags;
 import dev.etcdj.etcdutl.undo.LiveCluster;
-import dev.etcdj.proto.x509.LenientCertificateProvider;
 import java.io.Console;
 import java.io.IOException;
 import java.util.HashMap;
@@ -105,7 +104,6 @@ final class UtlConnection {
             UtlCommands.orNull(values.path("key")),
             values.is("insecure-skip-tls-verify"));
     if (!values.is("insecure-transport") || !tls.equals(TlsOptions.SYSTEM)) {
-      LenientCertificateProvider.install();
       config.tls(tls);
     }
     String token = values.text("auth-jwt-token");

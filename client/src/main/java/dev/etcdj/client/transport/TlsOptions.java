@@ -2,6 +2,7 @@ package dev.etcdj.client.transport;
 
 import dev.etcdj.proto.x509.ChainTrustManager;
 import dev.etcdj.proto.x509.ChainVerifier;
+import dev.etcdj.proto.x509.DiallingProvider;
 import dev.etcdj.proto.x509.HandshakeLimits;
 import dev.etcdj.proto.x509.Pem;
 import dev.etcdj.proto.x509.SingleKeyManager;
@@ -13,11 +14,9 @@ import io.netty.handler.ssl.SslContextBuilder;
 import io.netty.handler.ssl.SslProvider;
 import java.io.File;
 import java.io.IOException;
-import java.security.GeneralSecurityException;
 import java.time.InstantSource;
 import java.util.Objects;
 import javax.net.ssl.KeyManager;
-import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLSocketFactory;
 import javax.net.ssl.TrustManager;
 import org.jspecify.annotations.Nullable;
@@ -26,7 +25,8 @@ import org.jspecify.annotations.Nullable;
 /// both the certificate and its key. The client verifies the server's certificate by the rules of
 /// Go's `crypto/x509`, as etcd's own client does. To receive chains as large as Go accepts, this
 /// class sets the system properties `jdk.tls.maxHandshakeMessageSize` and
-/// `jdk.tls.maxCertificateChainLength`, unless they are set.
+/// `jdk.tls.maxCertificateChainLength`, unless they are set. It also installs the security provider
+/// `etcd-j-x509`, which changes only how the JVM parses the certificates of a handshake.
 ///
 /// The client reads the files again for each new connection. While they are unusable, it keeps the
 /// last usable ones.
@@ -93,7 +93,8 @@ public record TlsOptions(
   SslContext newContext() throws IOException {
     // gRPC would prefer BoringSSL, which refuses some certificates before our verifier is asked.
     SslContextBuilder context =
-        GrpcSslContexts.configure(SslContextBuilder.forClient(), SslProvider.JDK);
+        GrpcSslContexts.configure(SslContextBuilder.forClient(), SslProvider.JDK)
+            .sslContextProvider(DiallingProvider.INSTANCE);
     KeyManager keys = keys();
     if (keys != null) {
       context.keyManager(keys);
@@ -106,15 +107,7 @@ public record TlsOptions(
   ///
   /// @throws IOException when a file cannot be read
   public SSLSocketFactory sockets() throws IOException {
-    try {
-      SSLContext context = SSLContext.getInstance("TLS");
-      KeyManager keys = keys();
-      context.init(
-          keys == null ? null : new KeyManager[] {keys}, new TrustManager[] {trusted()}, null);
-      return context.getSocketFactory();
-    } catch (GeneralSecurityException e) {
-      throw new IOException("cannot use the TLS files: " + e.getMessage(), e);
-    }
+    return DiallingProvider.sockets(keys(), trusted());
   }
 
   private @Nullable KeyManager keys() throws IOException {

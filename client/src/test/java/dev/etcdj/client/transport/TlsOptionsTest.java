@@ -4,6 +4,7 @@ import static com.google.protobuf.ByteString.copyFromUtf8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
 import dev.etcdj.client.Client;
@@ -17,12 +18,14 @@ import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.proto.status.RpcError;
 import dev.etcdj.proto.x509.SingleKeyManager;
 import dev.etcdj.testkit.FreePorts;
+import dev.etcdj.testkit.ImpostorServer;
 import dev.etcdj.testkit.TestAuthority;
 import io.grpc.TlsServerCredentials;
 import io.grpc.stub.StreamObserver;
 import java.io.File;
 import java.io.IOException;
 import java.io.InputStream;
+import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.KeyStore;
@@ -82,6 +85,23 @@ class TlsOptionsTest {
       } while (error.getCause() == null);
       assertEquals(RpcError.CONTEXT_DEADLINE_EXCEEDED.text(), error.text());
       assertInstanceOf(SSLHandshakeException.class, error.getCause());
+    }
+  }
+
+  @Test
+  void aServerWithoutACertificateIsRefused() throws Exception {
+    issueAll("127.0.0.1");
+    for (TlsOptions tls : List.of(new TlsOptions(file("ca"), null, null, false), managers())) {
+      try (ImpostorServer server = ImpostorServer.withoutCertificate();
+          Client client = open(server.port(), tls)) {
+        var _ = client.kv().get(KEY);
+        assertTrue(server.wasRefused());
+      }
+      try (ImpostorServer server = ImpostorServer.withoutCertificate();
+          Socket socket = tls.sockets().createSocket("127.0.0.1", server.port())) {
+        assertThrows(IOException.class, () -> socket.getOutputStream().write(1));
+        assertTrue(server.wasRefused());
+      }
     }
   }
 

@@ -19,7 +19,6 @@ import dev.etcdj.etcdctl.text.LogLine;
 import dev.etcdj.etcdctl.text.RawText;
 import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.proto.status.RpcError;
-import dev.etcdj.proto.x509.LenientCertificateProvider;
 import java.io.File;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -248,7 +247,6 @@ public final class Session implements AutoCloseable {
         && values.is("insecure-transport")) {
       return null;
     }
-    LenientCertificateProvider.install();
     return new TlsOptions(caFile, certFile, keyFile, skipVerify);
   }
 

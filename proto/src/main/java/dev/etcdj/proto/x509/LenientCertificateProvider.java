@@ -12,6 +12,7 @@ import java.security.cert.Certificate;
 import java.security.cert.CertificateException;
 import java.security.cert.CertificateFactory;
 import java.security.cert.CertificateFactorySpi;
+import java.security.cert.CertificateParsingException;
 import java.util.Collection;
 import java.util.Iterator;
 import java.util.List;
@@ -24,6 +25,9 @@ import org.jspecify.annotations.Nullable;
 /// manager sees them. This provider passes every call on to the factory that was first before it.
 /// Only when that fails inside a handshake does it return a [ParsedCertificate]. Other trust
 /// managers still refuse such a certificate, because they parse it again.
+///
+/// In a handshake, only DER goes to the JDK's parser. That parser would read anything else as PEM,
+/// and so give the other side's text to the JDK's Base64 decoder (CVE-2026-114938).
 public final class LenientCertificateProvider extends Provider {
   private static final long serialVersionUID = 1L;
   private static final String NAME = "etcd-j-x509";
@@ -43,7 +47,7 @@ public final class LenientCertificateProvider extends Provider {
         });
   }
 
-  /// Installs it for the whole JVM, once. The client library leaves that to its user.
+  /// Installs it for the whole JVM, once.
   public static synchronized void install() {
     if (Security.getProvider(NAME) == null) {
       try {
@@ -64,22 +68,18 @@ public final class LenientCertificateProvider extends Provider {
 
     @Override
     public Certificate engineGenerateCertificate(InputStream in) throws CertificateException {
-      if (!(in instanceof ByteArrayInputStream bytes)) {
+      if (!(in instanceof ByteArrayInputStream bytes) || !isCalledByTls()) {
         return strict.generateCertificate(in);
       }
-      int length = bytes.available();
+      // A handshake makes a new stream for each certificate.
+      byte[] der = bytes.readAllBytes();
+      if (der.length == 0 || der[0] != Der.SEQUENCE) {
+        throw new CertificateParsingException("x509: malformed certificate");
+      }
       try {
-        return strict.generateCertificate(bytes);
+        return strict.generateCertificate(new ByteArrayInputStream(der));
       } catch (CertificateException e) {
-        if (!isCalledByTls()) {
-          throw e;
-        }
-        // A handshake makes a new stream for each certificate, so its mark is at the start.
-        bytes.reset();
-        if (bytes.available() != length) {
-          throw e;
-        }
-        return new ParsedCertificate(bytes.readAllBytes());
+        return new ParsedCertificate(der);
       }
     }
 

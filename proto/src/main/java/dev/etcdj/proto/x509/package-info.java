@@ -5,6 +5,7 @@
 /// [dev.etcdj.proto.x509.ParsedCertificate], `NameConstraints`, `PolicyConstraints`,
 /// [dev.etcdj.proto.x509.HostNames], then the adapters to the JDK's TLS:
 /// [dev.etcdj.proto.x509.ChainTrustManager], [dev.etcdj.proto.x509.SingleKeyManager],
+/// [dev.etcdj.proto.x509.DiallingProvider] with `CertificateFirst`,
 /// [dev.etcdj.proto.x509.HandshakeLimits] and [dev.etcdj.proto.x509.LenientCertificateProvider].
 /// [dev.etcdj.proto.x509.Pem] and `SystemRoots` read files.
 ///

@@ -1,18 +1,24 @@
 package dev.etcdj.architecture;
 
 import static com.tngtech.archunit.base.DescribedPredicate.not;
+import static com.tngtech.archunit.core.domain.JavaCall.Predicates.target;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAnyPackage;
 import static com.tngtech.archunit.core.domain.properties.HasName.Predicates.nameMatching;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
+import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ImportOption;
 import com.tngtech.archunit.junit.AnalyzeClasses;
 import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchRule;
+import java.util.Base64;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
+import javax.net.ssl.SSLContext;
 
 /// The dependency direction between modules, and the seams: clock, randomness and files enter
 /// through constructors and are touched only where this list says so. Loosening a rule takes an
@@ -427,6 +433,50 @@ class ArchitectureTest {
           .orShould()
           .dependOnClassesThat()
           .haveFullyQualifiedName("java.io.RandomAccessFile");
+
+  /// The intrinsic of that decoder can write beyond its array on a user's JDK (ADR 2).
+  @ArchTest
+  static final ArchRule NOTHING_USES_THE_BASE64_DECODER_OF_THE_JDK =
+      noClasses().should().dependOnClassesThat().belongToAnyOf(Base64.Decoder.class);
+
+  /// These classes of libraries call that decoder. `JsonDecoder` gives its parser no bytes field.
+  @ArchTest
+  static final ArchRule NO_LIBRARY_DECODES_BASE64_WITH_THE_JDK =
+      noClasses()
+          .that()
+          .doNotHaveFullyQualifiedName("dev.etcdj.server.api.gateway.JsonDecoder")
+          .should()
+          .dependOnClassesThat()
+          .haveNameMatching(
+              "com\\.google\\.protobuf\\.util\\.JsonFormat\\$Parser"
+                  + "|org\\.yaml\\.snakeyaml\\.constructor\\..*")
+          .orShould()
+          .callMethodWhere(target(nameMatching("fromBase64(Bytes)?")));
+
+  /// A user's JDK may trust a server that sends no certificate, unless `DiallingProvider` has made
+  /// the connection (ADR 20). `TlsContexts` and the training make contexts for accepting.
+  @ArchTest
+  static final ArchRule ONLY_THE_PROVIDER_MAKES_CONTEXTS_FOR_DIALLING =
+      noClasses()
+          .that()
+          .haveNameNotMatching(".*\\.(DiallingProvider(\\$.*)?|TlsContexts|TrainingCertificate)")
+          .should()
+          .dependOnClassesThat()
+          .belongToAnyOf(SSLContext.class);
+
+  @ArchTest
+  static void who_dials_with_netty_sets_the_provider(JavaClasses product) {
+    assertEquals(callers(product, "forClient"), callers(product, "sslContextProvider"));
+  }
+
+  private static Set<String> callers(JavaClasses product, String methodOfBuilder) {
+    return product.stream()
+        .flatMap(type -> type.getMethodCallsFromSelf().stream())
+        .filter(call -> call.getTargetOwner().getSimpleName().equals("SslContextBuilder"))
+        .filter(call -> call.getName().equals(methodOfBuilder))
+        .map(call -> call.getOriginOwner().getName())
+        .collect(Collectors.toSet());
+  }
 
   /// Virtual threads are not preempted, so a walk over the store would starve the others.
   @ArchTest

@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.etcdj.proto.x509.ChainTrustManager;
 import dev.etcdj.proto.x509.ChainVerifier;
+import dev.etcdj.proto.x509.DiallingProvider;
 import dev.etcdj.proto.x509.Pem;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
@@ -20,15 +21,12 @@ import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
-import java.security.GeneralSecurityException;
 import java.time.InstantSource;
 import java.util.Base64;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import javax.net.ssl.HttpsURLConnection;
-import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLSocketFactory;
-import javax.net.ssl.TrustManager;
 import org.jspecify.annotations.Nullable;
 import software.amazon.awssdk.http.ContentStreamProvider;
 import software.amazon.awssdk.http.ExecutableHttpRequest;
@@ -172,16 +170,12 @@ final class S3Connections implements SdkHttpClient {
             caBundle.isEmpty()
                 ? ChainVerifier.trustingSystem(clock)
                 : ChainVerifier.trusting(Pem.certificates(Path.of(caBundle)), clock);
-        SSLContext context = SSLContext.getInstance("TLS");
-        context.init(null, new TrustManager[] {new ChainTrustManager(verifier)}, null);
-        sockets = context.getSocketFactory();
+        sockets = DiallingProvider.sockets(null, new ChainTrustManager(verifier));
         caBundleModified = modified;
       }
       return sockets;
     } catch (IOException e) {
       throw new IOException("cannot read AWS_CA_BUNDLE: " + e, e);
-    } catch (GeneralSecurityException e) {
-      throw new IOException("cannot set up TLS: " + e.getMessage(), e);
     }
   }
 

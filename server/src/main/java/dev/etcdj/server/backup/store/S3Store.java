@@ -1,6 +1,7 @@
 package dev.etcdj.server.backup.store;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import dev.etcdj.proto.x509.DiallingProvider;
 import dev.etcdj.server.config.BackupConfig;
 import java.io.ByteArrayInputStream;
 import java.io.EOFException;
@@ -128,6 +129,8 @@ final class S3Store implements ObjectStore {
               "a directory bucket does not list objects in order; use a general purpose bucket")
           .build();
     }
+    // The SDK's sources of credentials make their own connections, and offer no setting for them.
+    DiallingProvider.install();
     S3ClientBuilder builder =
         S3Client.builder()
             .httpClient(connections)

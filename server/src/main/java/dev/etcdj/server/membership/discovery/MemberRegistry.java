@@ -13,8 +13,8 @@ import dev.etcdj.proto.etcdserverpb.WatchRequest;
 import dev.etcdj.proto.etcdserverpb.WatchResponse;
 import dev.etcdj.proto.x509.ChainTrustManager;
 import dev.etcdj.proto.x509.ChainVerifier;
+import dev.etcdj.proto.x509.DiallingProvider;
 import dev.etcdj.proto.x509.HandshakeLimits;
-import dev.etcdj.proto.x509.LenientCertificateProvider;
 import dev.etcdj.proto.x509.Pem;
 import dev.etcdj.proto.x509.SingleKeyManager;
 import dev.etcdj.server.config.RegistryConfig;
@@ -99,11 +99,11 @@ final class MemberRegistry implements AutoCloseable {
     HandshakeLimits.raise();
     // BoringSSL would refuse some certificates before the trust manager is asked.
     SslContextBuilder context =
-        GrpcSslContexts.configure(SslContextBuilder.forClient(), SslProvider.JDK);
+        GrpcSslContexts.configure(SslContextBuilder.forClient(), SslProvider.JDK)
+            .sslContextProvider(DiallingProvider.INSTANCE);
     if (tls.certificate() != null && tls.key() != null) {
       context.keyManager(SingleKeyManager.read(tls.certificate(), tls.key()));
     }
-    LenientCertificateProvider.install();
     return builder.sslContext(context.trustManager(trustManager(tls)).build()).build();
   }
 

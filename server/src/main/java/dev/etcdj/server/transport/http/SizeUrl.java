@@ -5,6 +5,7 @@ import com.google.gson.JsonParser;
 import dev.etcdj.proto.text.TextFiles;
 import dev.etcdj.proto.x509.ChainTrustManager;
 import dev.etcdj.proto.x509.ChainVerifier;
+import dev.etcdj.proto.x509.DiallingProvider;
 import dev.etcdj.proto.x509.Pem;
 import java.io.IOException;
 import java.io.InputStream;
@@ -12,13 +13,10 @@ import java.net.Proxy;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.security.GeneralSecurityException;
 import java.time.InstantSource;
 import java.util.Arrays;
 import javax.net.ssl.HttpsURLConnection;
-import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLSocketFactory;
-import javax.net.ssl.TrustManager;
 import org.jspecify.annotations.Nullable;
 
 /// Reads `--auto-join-size-url`: a file that holds a number, or the `scale` subresource of a
@@ -97,13 +95,7 @@ public final class SizeUrl {
     byte[] current = Files.readAllBytes(caFile);
     if (sockets == null || !Arrays.equals(current, ca)) {
       var trust = new ChainTrustManager(ChainVerifier.trusting(Pem.certificates(caFile), clock));
-      try {
-        SSLContext context = SSLContext.getInstance("TLS");
-        context.init(null, new TrustManager[] {trust}, null);
-        sockets = context.getSocketFactory();
-      } catch (GeneralSecurityException e) {
-        throw new IOException("cannot set up TLS: " + e.getMessage(), e);
-      }
+      sockets = DiallingProvider.sockets(null, trust);
       ca = current;
     }
     return sockets;

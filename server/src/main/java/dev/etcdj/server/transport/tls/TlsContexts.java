@@ -2,6 +2,7 @@ package dev.etcdj.server.transport.tls;
 
 import dev.etcdj.proto.x509.ChainTrustManager;
 import dev.etcdj.proto.x509.ChainVerifier;
+import dev.etcdj.proto.x509.DiallingProvider;
 import dev.etcdj.proto.x509.HandshakeLimits;
 import dev.etcdj.proto.x509.LenientCertificateProvider;
 import dev.etcdj.proto.x509.ParsedCertificate;
@@ -196,6 +197,8 @@ final class TlsContexts {
     // etcd's members make their own certificates on P-521.
     SslProvider engine = selfSigned ? SslProvider.JDK : engine(shown, true);
     SslContextBuilder builder = common(SslContextBuilder.forClient(), config, engine);
+    // BoringSSL refuses a server without a certificate by itself.
+    builder.sslContextProvider(engine == SslProvider.JDK ? DiallingProvider.INSTANCE : null);
     if (shown != null) {
       builder.keyManager(keys(shown, engine));
     }

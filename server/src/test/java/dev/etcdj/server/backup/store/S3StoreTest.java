@@ -18,6 +18,7 @@ import dev.etcdj.server.backup.store.MockBucket.Refusal;
 import dev.etcdj.server.config.BackupConfig;
 import dev.etcdj.server.config.ServerConfig;
 import dev.etcdj.server.durable.InitialCluster;
+import dev.etcdj.testkit.ImpostorServer;
 import dev.etcdj.testkit.TestAuthority;
 import java.io.BufferedReader;
 import java.io.ByteArrayInputStream;
@@ -47,9 +48,13 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import software.amazon.awssdk.auth.credentials.AwsBasicCredentials;
 import software.amazon.awssdk.auth.credentials.StaticCredentialsProvider;
+import software.amazon.awssdk.core.exception.SdkException;
 import software.amazon.awssdk.http.SdkHttpMethod;
 import software.amazon.awssdk.http.SdkHttpRequest;
 import software.amazon.awssdk.http.auth.spi.signer.HttpSigner;
+import software.amazon.awssdk.regions.Region;
+import software.amazon.awssdk.regions.util.HttpResourcesUtils;
+import software.amazon.awssdk.services.sts.StsClient;
 import software.amazon.awssdk.utils.Md5Utils;
 
 /// Guarantee: a bucket keeps the contract of [ObjectStore] whatever its provider asks of a request,
@@ -345,6 +350,38 @@ class S3StoreTest {
     assertFails("the server's CA in AWS_CA_BUNDLE", () -> store.get("log/1", 1));
     authority.write(bundle);
     assertKeepsTheContract(store);
+  }
+
+  @Test
+  void refusesAStoreWithoutACertificate() throws Exception {
+    ImpostorServer server = keep(ImpostorServer.withoutCertificate());
+    ObjectStore store = store("s3://bucket/a", server.url(), Map.of());
+    assertThrows(IOException.class, () -> store.get("log/1", 1));
+    assertTrue(server.wasRefused());
+  }
+
+  /// The SDK asks STS and SSO with a client that has its own context, and a container's agent with
+  /// the JVM's default sockets.
+  @Test
+  void theSourcesOfCredentialsRefuseAServerWithoutACertificate() throws Exception {
+    assertNull(store("s3://bucket/a", keep(new MockBucket(null))).get("log/1", 1));
+
+    ImpostorServer tokens = keep(ImpostorServer.withoutCertificate());
+    StsClient sts =
+        keep(
+            StsClient.builder()
+                .endpointOverride(URI.create(tokens.url()))
+                .region(Region.US_EAST_1)
+                .credentialsProvider(StaticCredentialsProvider.create(KEY))
+                .build());
+    assertThrows(SdkException.class, sts::getCallerIdentity);
+    assertTrue(tokens.wasRefused());
+
+    ImpostorServer agent = keep(ImpostorServer.withoutCertificate());
+    assertThrows(
+        IOException.class,
+        () -> HttpResourcesUtils.instance().readResource(URI.create(agent.url())));
+    assertTrue(agent.wasRefused());
   }
 
   /// The mock also serves a request in the form that a proxy gets.

@@ -1,9 +1,11 @@
 package dev.etcdj.server.membership.discovery;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.etcdj.server.config.ServerConfig;
 import dev.etcdj.server.embed.EtcdServer;
+import dev.etcdj.testkit.ImpostorServer;
 import dev.etcdj.testkit.TestAuthority;
 import java.net.InetAddress;
 import java.net.URI;
@@ -11,6 +13,7 @@ import java.net.UnknownHostException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
@@ -39,6 +42,17 @@ class MemberRegistryTest {
         registry.put("k", "v");
         assertEquals("v", registry.get("k").getKvs(0).getValue().toStringUtf8());
       }
+    }
+  }
+
+  @Test
+  void aRegistryWithoutACertificateIsRefused() throws Exception {
+    new TestAuthority("ca").write(folder.resolve("ca.pem"));
+    try (ImpostorServer server = ImpostorServer.withoutCertificate();
+        MemberRegistry registry = connect(HOST + ":" + server.port())) {
+      // The call waits for a connection until the registry is closed.
+      Thread.ofPlatform().daemon().start(new FutureTask<>(() -> registry.get("k")));
+      assertTrue(server.wasRefused());
     }
   }
 

@@ -4,10 +4,12 @@ import static java.nio.charset.StandardCharsets.UTF_16LE;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.sun.net.httpserver.HttpsConfigurator;
 import com.sun.net.httpserver.HttpsServer;
 import dev.etcdj.proto.x509.SingleKeyManager;
+import dev.etcdj.testkit.ImpostorServer;
 import dev.etcdj.testkit.TestAuthority;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -40,6 +42,17 @@ class SizeUrlTest {
     assertEquals(0, read("{\"spec\":{},\"status\":{\"replicas\":3}}"));
     for (String text : List.of("", "-1", "1.5", "three", "3 5", "{\"kind\":\"Status\"}")) {
       assertThrows(IOException.class, () -> read(text), text);
+    }
+  }
+
+  @Test
+  void refusesAServerWithoutACertificate() throws Exception {
+    new TestAuthority("ca").write(folder.resolve("ca.crt"));
+    Files.writeString(folder.resolve("token"), "secret");
+    try (ImpostorServer server = ImpostorServer.withoutCertificate()) {
+      SizeUrl size = new SizeUrl(URI.create(server.url()), folder, InstantSource.system());
+      assertThrows(IOException.class, size::read);
+      assertTrue(server.wasRefused());
     }
   }
 
