@@ -22,27 +22,16 @@ public record LeaseRoutes(LocalLeader leader) {
   /// The path for forwarding a time-to-live query. etcd uses the same path.
   static final String INTERNAL = "/leases/internal";
 
-  /// The path for forwarding a batch of keepalives. Only etcd-j 0.4.0 and later serve it.
+  /// The path for forwarding a batch of keepalives. etcd does not serve it.
   static final String BATCH = "/members/waiting-renewals";
-
-  /// The older path for a batch of keepalives, which followers up to etcd-j 0.4.0 try first. The
-  /// response on this path has the TTL 0 for each lease that was not renewed, whatever the cause.
-  static final String OLD_BATCH = "/members/renewals";
 
   public void addTo(BiConsumer<String, PeerCalls.Handler> routes) {
     routes.accept(KEEP_ALIVE, this::keepAlive);
     routes.accept(INTERNAL, this::timeToLive);
-    routes.accept(BATCH, (body, callback) -> batch(body, callback, LeaseMessages::batchCode));
-    routes.accept(
-        OLD_BATCH,
-        (body, callback) ->
-            batch(body, callback, each -> Math.max(0, LeaseMessages.batchCode(each))));
+    routes.accept(BATCH, this::batch);
   }
 
-  private void batch(
-      byte[] body,
-      PeerCalls.ResponseCallback callback,
-      Function<LeaseOutcome<Renewal>, Long> code) {
+  private void batch(byte[] body, PeerCalls.ResponseCallback callback) {
     if (!LeaseMessages.isBatch(body)) {
       refuseMalformed(callback);
       return;
@@ -50,7 +39,10 @@ public record LeaseRoutes(LocalLeader leader) {
     leader.renewAll(
         LeaseMessages.decodeBatch(body),
         outcomes ->
-            callback.done(200, LeaseMessages.encodeBatch(outcomes.stream().map(code).toList())));
+            callback.done(
+                200,
+                LeaseMessages.encodeBatch(
+                    outcomes.stream().map(LeaseMessages::batchCode).toList())));
   }
 
   private void keepAlive(byte[] body, PeerCalls.ResponseCallback callback) {

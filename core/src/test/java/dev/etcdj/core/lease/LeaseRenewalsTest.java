@@ -554,12 +554,10 @@ class LeaseRenewalsTest {
     passMillis(3_000);
     assertEquals(List.of(-1L, 60L, -2L), serveBatch("/members/waiting-renewals", 2L, 1L, 9L));
     assertEquals(60, machine.lessor.timeToLive(1, false).remainingSeconds());
-    // A follower before release 0.4.0 would pass a negative number on as the TTL.
-    assertEquals(List.of(0L, 60L, 0L), serveBatch("/members/renewals", 2L, 1L, 9L));
     follow(2);
     assertEquals(List.of(-1L), serveBatch(LeaseRoutes.BATCH, 1L));
     serve(LeaseRoutes.BATCH, new byte[7]);
-    assertEquals(List.of("200", "200", "200", "400"), outcomes);
+    assertEquals(List.of("200", "200", "400"), outcomes);
   }
 
   /// LEASE-50
