@@ -11,6 +11,11 @@ import java.util.function.Consumer;
 /// Invariant: at most one thread runs the agent at a time, and that thread sees all writes of the
 /// threads that ran the agent before.
 public final class AgentRunner implements AutoCloseable {
+  /// Applying a transaction recurses as deeply as the transaction nests. Only the pages that are
+  // used
+  /// take memory.
+  public static final long STACK_BYTES = 16 << 20;
+
   /// The agent's own thread is running the agent, or is about to check for work.
   private static final int RUNNING = 0;
 
@@ -49,7 +54,8 @@ public final class AgentRunner implements AutoCloseable {
   public AgentRunner(Agent agent, Consumer<Throwable> onFailure) {
     this.agent = agent;
     this.onFailure = onFailure;
-    this.thread = Thread.ofPlatform().name(agent.name()).daemon().unstarted(this::run);
+    this.thread =
+        Thread.ofPlatform().name(agent.name()).daemon().stackSize(STACK_BYTES).unstarted(this::run);
   }
 
   public void start() {

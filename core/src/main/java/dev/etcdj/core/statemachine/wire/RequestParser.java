@@ -19,9 +19,9 @@ public final class RequestParser<M extends Message> {
   /// An entry wraps the request in one more level, and members of 0.6.0 decode 1,000 levels.
   public static final int MAX_REQUEST_DEPTH = 999;
 
-  /// How deeply the messages of an entry may nest. Logs of 0.6.0 can hold a request of 1,000
-  /// levels.
-  static final int MAX_ENTRY_DEPTH = 1_001;
+  /// How deeply the messages of an entry may nest. With a high `--max-txn-ops`, a member of etcd
+  /// proposes requests of 10,000 levels. A thread needs 16 MiB of stack to apply those.
+  static final int MAX_ENTRY_DEPTH = 10_001;
 
   /// How deeply the groups in an unknown field may nest. This is the limit of etcd's parser, and
   /// etcd copies unknown fields into the entries that it proposes.
@@ -45,22 +45,31 @@ public final class RequestParser<M extends Message> {
 
   /// @param bytes must not change afterwards
   /// @throws IOException if the bytes are malformed or nest too deeply
-  @SuppressWarnings("unchecked") // A message's builder builds the message's own type.
   public M parse(byte[] bytes) throws IOException {
     // Protobuf shares memory only with input that it knows is immutable, and never with an array.
     CodedInputStream in = UnsafeByteOperations.unsafeWrap(bytes).newCodedInput();
     in.enableAliasing(true);
-    in.setRecursionLimit(maxDepth);
+    in.setRecursionLimit(MAX_REQUEST_DEPTH);
     try {
       M message = parser.parseFrom(in);
       in.checkLastTagWas(0);
       return message;
     } catch (InvalidProtocolBufferException malformedOrDeep) {
-      // The library skips groups by recursion, and a thread's stack is too small for as many as
-      // etcd accepts.
-      Message.Builder builder = prototype.newBuilderForType();
+      return parseDeep(bytes);
+    }
+  }
+
+  /// The library skips groups by recursion, and a thread's stack is too small for as many as etcd
+  /// accepts. This parser is slower, and recurses only for messages.
+  @SuppressWarnings("unchecked") // A message's builder builds the message's own type.
+  private M parseDeep(byte[] bytes) throws IOException {
+    Message.Builder builder = prototype.newBuilderForType();
+    try {
       mergeKnownFields(CodedInputStream.newInstance(bytes), bytes, builder, maxDepth);
       return (M) builder.build();
+    } catch (StackOverflowError e) {
+      throw new InvalidProtocolBufferException(
+          "messages are nested too deeply for the stack; raise -Xss");
     }
   }
 

@@ -8,6 +8,7 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.Message;
 import com.google.protobuf.UnknownFieldSet;
+import dev.etcdj.core.agent.AgentRunner;
 import dev.etcdj.core.statemachine.auth.AuthInfo;
 import dev.etcdj.core.statemachine.state.Command;
 import dev.etcdj.proto.etcdserverpb.Compare;
@@ -19,6 +20,7 @@ import dev.etcdj.proto.etcdserverpb.TxnRequest;
 import dev.etcdj.proto.etcdserverpb.WatchCreateRequest;
 import dev.etcdj.proto.etcdserverpb.WatchRequest;
 import java.io.IOException;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -120,10 +122,22 @@ class RequestParserTest {
         txn(998, PUT.toByteString()), InternalRaftRequest.parseFrom(in).getTxn().toByteString());
   }
 
-  @Test
-  void anEntryWithARequestOfAThousandLevelsDecodes() throws IOException {
-    assertInstanceOf(
-        Command.Txn.class,
-        decode(InternalRaftRequest.TXN_FIELD_NUMBER, txn(1_000, PUT.toByteString())));
+  @ParameterizedTest
+  @ValueSource(ints = {1_000, 10_000})
+  void theStackOfAnAgentSufficesForTheTransactionsThatOtherServersPropose(int depth)
+      throws Exception {
+    ByteString txn = txn(depth, PUT.toByteString().concat(groups(10_001)));
+    CompletableFuture<Command> decoded = new CompletableFuture<>();
+    Thread.ofPlatform()
+        .stackSize(AgentRunner.STACK_BYTES)
+        .start(
+            () -> {
+              try {
+                decoded.complete(decode(InternalRaftRequest.TXN_FIELD_NUMBER, txn));
+              } catch (IOException | StackOverflowError e) {
+                decoded.completeExceptionally(e);
+              }
+            });
+    assertInstanceOf(Command.Txn.class, decoded.get());
   }
 }
