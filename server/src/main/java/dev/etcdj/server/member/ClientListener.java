@@ -174,7 +174,7 @@ final class ClientListener implements AutoCloseable {
   private Listener listenForHttp(BoundSocket socket, ConnectionLimit limit, Router served)
       throws IOException {
     ListenPoint point = socket.point();
-    HttpServerOptions options = new HttpServerOptions(served, ClientPort.HEADER_NANOS);
+    HttpServerOptions options = new HttpServerOptions(served, ClientPort.HEADER_NANOS, memory);
     Listener listener =
         Listener.open(
             loops,

@@ -3,7 +3,7 @@
 /// Read in this order: [dev.etcdj.server.transport.call.ConnectionAttributes] (what a call knows
 /// about its connection), [dev.etcdj.server.transport.call.RequestBudget] (the memory limit that
 /// the port checks before it reads a request),
-/// [dev.etcdj.server.transport.call.HeadMemory] (the same for headers),
+/// [dev.etcdj.server.transport.call.HeldInput] (the same for headers and unread messages),
 /// [dev.etcdj.server.transport.call.LoopScheduler] (how an event loop divides its time),
 /// [dev.etcdj.server.transport.call.LoopClock], [dev.etcdj.server.transport.call.Statuses].
 ///

@@ -20,7 +20,7 @@ public interface ConnectionCounts {
     DISPLACED,
     /// What it owed did not come in time, such as its first bytes.
     SILENT,
-    /// It sent more frames than it may that carry no request.
+    /// It sent more frames than it may that carry no request, or headers that found no memory.
     FLOOD,
     /// It left a long answer unread whose memory others were waiting for.
     UNREAD

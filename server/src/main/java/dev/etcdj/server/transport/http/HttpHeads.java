@@ -1,7 +1,7 @@
 package dev.etcdj.server.transport.http;
 
 import dev.etcdj.proto.check.OwnedBy;
-import dev.etcdj.server.transport.call.HeadMemory;
+import dev.etcdj.server.transport.call.HeldInput;
 import dev.etcdj.server.transport.call.RequestBudget;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelHandlerContext;
@@ -30,7 +30,7 @@ final class HttpHeads extends ChannelInboundHandlerAdapter implements HttpHeader
   private static final int REQUEST_BYTES = 512;
 
   /// Null on a port whose few connections bound the memory, and after the decoder was removed.
-  private @Nullable HeadMemory memory;
+  private @Nullable HeldInput memory;
 
   /// The heap of the heads that were decoded since [#taken].
   private long decodedBytes;
@@ -38,13 +38,16 @@ final class HttpHeads extends ChannelInboundHandlerAdapter implements HttpHeader
   /// What was read since the decoder last passed something on.
   private long undecodedBytes;
 
+  private long largestBytes;
+
   HttpHeads(ChannelHandlerContext ctx, @Nullable RequestBudget budget) {
     this.memory =
         budget == null
             ? null
-            : new HeadMemory(
+            : new HeldInput(
                 budget,
                 ctx.channel(),
+                HeldInput.UNCOUNTED_HEADER_BYTES,
                 () -> ConnectionLimit.end(ctx.channel(), ConnectionCounts.End.FLOOD));
   }
 
@@ -71,7 +74,8 @@ final class HttpHeads extends ChannelInboundHandlerAdapter implements HttpHeader
 
   private void count() {
     if (memory != null) {
-      memory.hold(decodedBytes + undecodedBytes);
+      largestBytes = Math.max(largestBytes, decodedBytes + undecodedBytes);
+      memory.hold(largestBytes);
     }
   }
 

@@ -2,7 +2,7 @@ package dev.etcdj.server.transport.port;
 
 import dev.etcdj.proto.check.OwnedBy;
 import dev.etcdj.server.transport.call.ChannelTasks;
-import dev.etcdj.server.transport.call.HeadMemory;
+import dev.etcdj.server.transport.call.HeldInput;
 import dev.etcdj.server.transport.call.LoopScheduler.ConnectionSlices;
 import dev.etcdj.server.transport.http.ConnectionCounts;
 import dev.etcdj.server.transport.http.ConnectionLimit;
@@ -26,7 +26,7 @@ import org.slf4j.LoggerFactory;
 ///
 /// It also stops reading from a client that does not read its responses, and closes a connection
 /// that exceeds its [FrameAllowance]. It buffers at most the bytes of one read. It tells
-/// [HeadMemory] of a header block that the codec is collecting.
+/// [HeldInput] of a header block that the codec is collecting.
 @OwnedBy("event-loop")
 final class FrameBatches extends ChannelDuplexHandler {
   private static final Logger LOG = LoggerFactory.getLogger(FrameBatches.class);
@@ -48,7 +48,7 @@ final class FrameBatches extends ChannelDuplexHandler {
   private final ConnectionSlices slices;
   private final LongSupplier clock;
   private final FrameAllowance allowance;
-  private final HeadMemory heads;
+  private final HeldInput heads;
 
   /// The bytes of the current frame's header that were seen.
   private int headerBytes;
@@ -74,7 +74,7 @@ final class FrameBatches extends ChannelDuplexHandler {
 
   /// @param codec follows this handler in the pipeline
   FrameBatches(
-      Http2ConnectionHandler codec, ConnectionSlices slices, LongSupplier clock, HeadMemory heads) {
+      Http2ConnectionHandler codec, ConnectionSlices slices, LongSupplier clock, HeldInput heads) {
     this.heads = heads;
     this.codec = codec;
     this.slices = slices;
@@ -118,11 +118,7 @@ final class FrameBatches extends ChannelDuplexHandler {
       } else {
         ctx.fireChannelRead(bytes);
       }
-      if (blockBytes == 0 || (blockEnds && payloadBytesLeft == 0)) {
-        heads.release();
-      } else {
-        heads.hold(blockBytes);
-      }
+      heads.hold(blockEnds && payloadBytesLeft == 0 ? 0 : blockBytes);
       if (allowance.asksForClock() && allowance.isExceeded(clock.getAsLong())) {
         closeFlood(ctx);
       } else if (batchFrames == BATCH_FRAMES || batchBytes >= BATCH_BYTES) {

@@ -1,7 +1,7 @@
 package dev.etcdj.server.transport.port;
 
 import dev.etcdj.server.transport.call.ConnectionAttributes;
-import dev.etcdj.server.transport.call.HeadMemory;
+import dev.etcdj.server.transport.call.HeldInput;
 import dev.etcdj.server.transport.call.LoopScheduler;
 import dev.etcdj.server.transport.call.RequestBudget;
 import dev.etcdj.server.transport.direct.DirectCalls;
@@ -69,9 +69,12 @@ final class GrpcConnections {
     Http2ConnectionHandler http2 = codec.handler();
     LoopScheduler.ConnectionSlices slices = LoopScheduler.of(first.executor()).newConnection();
     Channel channel = first.channel();
-    HeadMemory heads =
-        new HeadMemory(
-            requests, channel, () -> ConnectionLimit.end(channel, ConnectionCounts.End.FLOOD));
+    HeldInput heads =
+        new HeldInput(
+            requests,
+            channel,
+            HeldInput.UNCOUNTED_HEADER_BYTES,
+            () -> ConnectionLimit.end(channel, ConnectionCounts.End.FLOOD));
     FrameBatches reads = new FrameBatches(http2, slices, limits.floodClock(), heads);
     Attributes attributes =
         ofPort.toBuilder()
@@ -110,7 +113,7 @@ final class GrpcConnections {
     listeners.add(() -> CallHeaders.install(codec));
     // Ends a call when its grpc-timeout has passed.
     listeners.add(() -> CallDeadlines.install(codec, unaryPaths));
-    // Tells flow control which calls are unary.
+    // Tells flow control which calls are unary, and what the others leave unread.
     listeners.add(() -> flow.markUnaryCalls(unaryPaths));
     // Serves the calls of the fast path.
     listeners.add(() -> DirectCalls.install(context, codec, direct, attributes));

@@ -56,12 +56,16 @@ final class RequestFlow extends Http2ConnectionAdapter implements Http2LocalFlow
   private final Http2Connection.PropertyKey bodyKey;
   private final Http2Connection.PropertyKey httpKey;
   private final Http2Connection.PropertyKey unaryKey;
+  private final Http2Connection.PropertyKey unreadKey;
   private @Nullable ChannelHandlerContext context;
 
   /// Made for the first long request.
   private @Nullable StreamWindows initialWindows;
 
   private boolean widened;
+
+  /// Streams with [UnreadMessages].
+  private int unreadStreams;
 
   /// Streams with a [Body].
   private int bodies;
@@ -87,6 +91,7 @@ final class RequestFlow extends Http2ConnectionAdapter implements Http2LocalFlow
     this.maxMessageBytes = maxMessageBytes;
     this.bodyKey = connection.newKey();
     this.unaryKey = connection.newKey();
+    this.unreadKey = connection.newKey();
   }
 
   /// Before the first frame of a connection.
@@ -123,8 +128,41 @@ final class RequestFlow extends Http2ConnectionAdapter implements Http2LocalFlow
             }
             listener.onHeadersRead(ctx, id, headers, dependency, weight, exclusive, padding, ends);
           }
+
+          @Override
+          public int onDataRead(
+              ChannelHandlerContext ctx, int id, ByteBuf data, int padding, boolean ends)
+              throws Http2Exception {
+            // Nearly every frame is the one short message of a unary call.
+            boolean shortEnd = ends && data.readableBytes() <= RequestBudget.LIGHT_BYTES;
+            int consumed = listener.onDataRead(ctx, id, data, padding, ends);
+            Http2Stream stream = shortEnd ? null : connection.stream(id);
+            if (stream != null && stream.getProperty(unaryKey) == null) {
+              countUnread(ctx, stream, consumed);
+            }
+            return consumed;
+          }
         };
     grpc.decoder().frameListener(marker);
+  }
+
+  private void countUnread(ChannelHandlerContext ctx, Http2Stream stream, int consumedBytes) {
+    int bytes = Math.max(0, unreadBytes(stream) - consumedBytes);
+    UnreadMessages unread = stream.getProperty(unreadKey);
+    if (unread == null && bytes > UnreadMessages.MIN_BYTES) {
+      unread = new UnreadMessages(ctx, codec, stream, memory);
+      stream.setProperty(unreadKey, unread);
+      unreadStreams++;
+    }
+    if (unread != null) {
+      unread.received(bytes);
+    }
+  }
+
+  /// What the stream's call has not taken. A [Body] counts the bytes whose window it withholds.
+  private int unreadBytes(Http2Stream stream) {
+    Body body = stream.getProperty(bodyKey);
+    return Math.max(0, windows.unconsumedBytes(stream) - (body == null ? 0 : body.withheldBytes));
   }
 
   /// @param stream null for one that is closed, whose sender does not know it yet
@@ -172,15 +210,26 @@ final class RequestFlow extends Http2ConnectionAdapter implements Http2LocalFlow
   @Override
   public boolean consumeBytes(@Nullable Http2Stream stream, int bytes) throws Http2Exception {
     Body body = stream == null ? null : stream.getProperty(bodyKey);
+    boolean updated = false;
     if (body != null && body.waits) {
       body.withheldBytes += bytes;
-      return false;
+    } else {
+      updated = windows.consumeBytes(stream, bytes);
     }
-    return windows.consumeBytes(stream, bytes);
+    if (unreadStreams > 0
+        && stream != null
+        && stream.getProperty(unreadKey) instanceof UnreadMessages unread) {
+      unread.update(unreadBytes(stream));
+    }
+    return updated;
   }
 
   @Override
   public void onStreamClosed(Http2Stream stream) {
+    if (unreadStreams > 0 && stream.removeProperty(unreadKey) instanceof UnreadMessages unread) {
+      unreadStreams--;
+      unread.update(0);
+    }
     Body body = stream.getProperty(bodyKey);
     if (body != null) {
       bodies--;

@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.etcdj.server.admission.RequestMemory;
-import dev.etcdj.server.transport.call.HeadMemory;
+import dev.etcdj.server.transport.call.HeldInput;
 import dev.etcdj.server.transport.call.LoopScheduler;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
@@ -49,7 +49,7 @@ class FrameBatchesTest {
   @BeforeEach
   void addHandlers() {
     var slices = LoopScheduler.of(channel.eventLoop()).newConnection();
-    HeadMemory heads = new HeadMemory(new RequestMemory(1 << 20), channel, channel::close);
+    HeldInput heads = new HeldInput(new RequestMemory(1 << 20), channel, 0, channel::close);
     channel
         .pipeline()
         .addLast(new FrameBatches(codec, slices, clock::nanoTime, heads), new Costly());

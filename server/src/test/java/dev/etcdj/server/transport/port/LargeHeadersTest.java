@@ -19,7 +19,10 @@ import dev.etcdj.server.transport.http.Route;
 import dev.etcdj.server.transport.http.Router;
 import dev.etcdj.testkit.RawHttp2;
 import io.grpc.Metadata;
+import io.grpc.ServerCall;
+import io.grpc.ServerServiceDefinition;
 import io.grpc.ServerStreamTracer;
+import io.grpc.health.v1.HealthGrpc;
 import io.grpc.protobuf.services.HealthStatusManager;
 import io.netty.handler.codec.http2.Http2Headers;
 import java.io.BufferedReader;
@@ -42,6 +45,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /// Guarantee: what the port keeps of a request's headers is small or counted, on each protocol.
+/// So are the messages that a stream does not read.
 ///
 /// Method: a real port, and clients that write the bytes themselves. Source: AUTH-40; RFC 7541.
 @Timeout(value = 60, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
@@ -77,7 +81,7 @@ class LargeHeadersTest {
             ListenPoint.of(List.of(URI.create("http://127.0.0.1:0"))),
             null,
             new ClientPort.Served(
-                List.of(new HealthStatusManager().getHealthService().bindService()),
+                List.of(new HealthStatusManager().getHealthService().bindService(), readsNothing()),
                 router,
                 List.of(recorder),
                 memory,
@@ -87,6 +91,14 @@ class LargeHeadersTest {
                 1 << 20,
                 GrpcConfig.DEFAULT));
     client = new FrameClient(port);
+  }
+
+  private static ServerServiceDefinition readsNothing() {
+    var method =
+        HealthGrpc.getWatchMethod().toBuilder().setFullMethodName("unread.Service/Stream").build();
+    return ServerServiceDefinition.builder("unread.Service")
+        .addMethod(method, (_, _) -> new ServerCall.Listener<>() {})
+        .build();
   }
 
   @AfterEach
@@ -187,6 +199,33 @@ class LargeHeadersTest {
     client.frames.write(RawHttp2.DATA, RawHttp2.END_STREAM, stream, new byte[0]);
     assertEquals("200", client.await(stream).headers.get(":status"));
     TestMember.await(() -> memory.bytes() == 0);
+  }
+
+  private int sendUnreadMessages() throws Exception {
+    int stream = client.open(grpc("unread.Service/Stream"), false);
+    for (int i = 0; i < 500; i++) {
+      client.frames.message(stream, new byte[100], false);
+    }
+    client.frames.flush();
+    return stream;
+  }
+
+  @Test
+  void unreadMessagesAreCountedUntilTheirStreamEnds() throws Exception {
+    int stream = sendUnreadMessages();
+    TestMember.await(() -> memory.bytes() > 50_000);
+
+    client.frames.write(RawHttp2.RST_STREAM, 0, stream, new byte[4]);
+    client.frames.flush();
+    TestMember.await(() -> memory.bytes() == 0);
+  }
+
+  @Test
+  void unreadMessagesWithoutRoomResetOnlyTheirStream() throws Exception {
+    assertTrue(memory.newRequest(this).setArriving(1 << 20));
+
+    assertEquals(RawHttp2.ENHANCE_YOUR_CALM, client.await(sendUnreadMessages()).resetCode);
+    assertEquals("0", client.exchange(grpc(CHECK), new byte[5]).headers.get("grpc-status"));
   }
 
   private Socket http1(String bytes) throws IOException {

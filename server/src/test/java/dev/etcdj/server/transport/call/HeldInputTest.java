@@ -13,12 +13,12 @@ import org.junit.jupiter.api.Test;
 /// Guarantee: large headers lose their memory only if their client is silent while others need it.
 ///
 /// Method: a real budget, and a channel whose clock the test moves.
-class HeadMemoryTest {
+class HeldInputTest {
   private static final int HEAD_BYTES = 100_000;
 
   private final RequestMemory budget = new RequestMemory(1 << 20);
   private final EmbeddedChannel channel = new EmbeddedChannel();
-  private final HeadMemory heads = new HeadMemory(budget, channel, channel::close);
+  private final HeldInput heads = new HeldInput(budget, channel, 0, channel::close);
 
   @BeforeEach
   void hold() {

@@ -6,37 +6,39 @@ import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/// Counts the memory that the request headers of one connection hold before a call can pay for it.
-/// A codec collects headers until they are whole, and no flow control holds them back. So the
-/// connection is closed if they find no room, or if its client is silent while others need the
-/// memory.
+/// Counts input that a client may send unasked, and that no call pays for: headers that are not
+/// whole yet, and messages that a stream has not read. Its connection or stream is closed if it
+/// finds no room, or if it makes no progress while others need the memory.
 @OwnedBy("event-loop")
-public final class HeadMemory {
-  /// Ordinary headers need less. They are not counted, so they are served whatever the others hold.
-  public static final int UNCOUNTED_BYTES = 16 << 10;
+public final class HeldInput {
+  /// Ordinary headers need less.
+  public static final int UNCOUNTED_HEADER_BYTES = 16 << 10;
 
   private static final long SILENT_SECONDS = 10;
 
   private final RequestBudget budget;
   private final Channel channel;
+  private final int uncountedBytes;
   private final Runnable close;
   private RequestBudget.@Nullable Request held;
   private @Nullable Future<?> timer;
   private boolean heard;
   private boolean refused;
 
-  /// @param close closes the connection; [#release] must follow
-  public HeadMemory(RequestBudget budget, Channel channel, Runnable close) {
+  /// @param uncountedBytes so much is served whatever the others hold
+  /// @param close closes the connection or the stream
+  public HeldInput(RequestBudget budget, Channel channel, int uncountedBytes, Runnable close) {
+    this.uncountedBytes = uncountedBytes;
     this.budget = budget;
     this.channel = channel;
     this.close = close;
   }
 
-  /// Tells that the client has sent something, and that its headers now need `bytes`. The largest
-  /// such size stays counted until [#release].
+  /// Tells that the input has made progress, and needs `bytes` now.
   public void hold(long bytes) {
     heard = true;
-    if (bytes <= UNCOUNTED_BYTES || refused || !channel.isActive()) {
+    if (bytes <= uncountedBytes || refused || !channel.isActive()) {
+      release();
       return;
     }
     if (held == null) {
@@ -47,7 +49,7 @@ public final class HeadMemory {
               .scheduleWithFixedDelay(
                   this::closeIfSilent, SILENT_SECONDS, SILENT_SECONDS, TimeUnit.SECONDS);
     }
-    if (bytes > held.arriving() && !held.setArriving(bytes)) {
+    if (!held.setArriving(bytes)) {
       refuse();
     }
   }
@@ -66,7 +68,7 @@ public final class HeadMemory {
     close.run();
   }
 
-  /// The codec holds nothing any more.
+  /// Nothing is held any more.
   public void release() {
     if (held != null && timer != null) {
       held.release();
