@@ -73,7 +73,7 @@ public final class LeaseRenewals {
 
   /// Renews a lease (LEASE-41..43). Calls `done` once, on any thread.
   public void keepAlive(long id, Consumer<LeaseOutcome<Renewal>> done) {
-    keepAlive(id, false, done);
+    var _ = keepAlive(id, false, done);
   }
 
   /// Renews a lease. Calls `done` once, on any thread.
@@ -81,16 +81,20 @@ public final class LeaseRenewals {
   /// @param inBacklog whether many earlier keepalives of the same client stream have no response
   ///     yet. If so, a follower forwards this keepalive through a separate queue, so that it does
   ///     not delay other streams
-  public void keepAlive(long id, boolean inBacklog, Consumer<LeaseOutcome<Renewal>> done) {
-    new Request<Renewal>((leader, outcome) -> leader.renew(id, outcome), inBacklog, done).attempt();
+  /// @return makes the present attempt the last one
+  public Timers.Handle keepAlive(long id, boolean inBacklog, Consumer<LeaseOutcome<Renewal>> done) {
+    return new Request<Renewal>((leader, outcome) -> leader.renew(id, outcome), inBacklog, done)
+        .start();
   }
 
   /// Queries a lease's time to live (LEASE-61..65). Calls `done` once, on any thread.
-  public void timeToLive(
+  ///
+  /// @return makes the present attempt the last one
+  public Timers.Handle timeToLive(
       long id, boolean withKeys, Consumer<LeaseOutcome<Lessor.TimeToLive>> done) {
-    new Request<Lessor.TimeToLive>(
+    return new Request<Lessor.TimeToLive>(
             (leader, outcome) -> leader.timeToLive(id, withKeys, outcome), false, done)
-        .attempt();
+        .start();
   }
 
   /// Returns the IDs of all leases, in the order that the `LeaseLeases` RPC reports (LEASE-70).
@@ -139,10 +143,15 @@ public final class LeaseRenewals {
   /// A keepalive or query, with its retry state. The fields need no lock: only one attempt runs at
   /// a time, and scheduling a retry on `timers` makes them visible to the thread that runs the
   /// retry.
-  private final class Request<T> {
+  private final class Request<T> implements Timers.Handle {
     private final BiConsumer<LeaseLeader, Consumer<LeaseOutcome<T>>> send;
     private final boolean inBacklog;
+
     private final Consumer<LeaseOutcome<T>> done;
+
+    /// Set by the caller, and read by the thread that runs the next attempt.
+    private volatile boolean cancelled;
+
     private final long deadlineNanos = timers.nanoTime() + limits.timeoutNanos();
     private long backoffNanos = INITIAL_BACKOFF_NANOS;
     private RpcError failure = RpcError.NO_LEADER;
@@ -156,7 +165,21 @@ public final class LeaseRenewals {
       this.done = done;
     }
 
-    void attempt() {
+    Request<T> start() {
+      attempt();
+      return this;
+    }
+
+    @Override
+    public void cancel() {
+      cancelled = true;
+    }
+
+    private void attempt() {
+      if (cancelled) {
+        done.accept(new Unavailable<>(failure));
+        return;
+      }
       LeaseLeader leader = leader(inBacklog);
       if (leader == null) {
         retry();

@@ -10,6 +10,7 @@ import dev.etcdj.proto.status.RpcError;
 import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -133,8 +134,11 @@ public final class Passwords {
       callback.accept(immediate);
       return;
     }
+    // The task may outlive its call, so it keeps no more of the password than bcrypt reads.
+    byte[] whole = password.getBytes(StandardCharsets.UTF_8);
+    byte[] start = Arrays.copyOf(whole, Math.min(whole.length, MAX_BYTES));
     try {
-      execute(() -> check(user, digest, hash, password));
+      execute(() -> check(user, digest, hash, start));
     } catch (EtcdException e) {
       // The executor is full. Refuse this check, and also any identical checks that have started to
       // wait for it since the lock was released.
@@ -152,7 +156,7 @@ public final class Passwords {
     return full && !inFlight.containsKey(digest) ? Outcome.NOT_CHECKED : null;
   }
 
-  private void check(String user, ByteString digest, ByteString hash, String password) {
+  private void check(String user, ByteString digest, ByteString hash, byte[] password) {
     Outcome outcome = Outcome.NOT_CHECKED;
     try {
       outcome = matches(hash, password) ? Outcome.RIGHT : Outcome.WRONG;
@@ -175,14 +179,14 @@ public final class Passwords {
     }
   }
 
-  private static boolean matches(ByteString hash, String password) {
+  private static boolean matches(ByteString hash, byte[] password) {
     // A user whose password was changed to the empty string has no hash (AUTH-15).
     if (hash.isEmpty()) {
       return false;
     }
     return BCrypt.verifyer(
             BCrypt.Version.VERSION_2A, LongPasswordStrategies.truncate(BCrypt.Version.VERSION_2A))
-        .verify(password.getBytes(StandardCharsets.UTF_8), hash.toByteArray())
+        .verify(password, hash.toByteArray())
         .verified;
   }
 

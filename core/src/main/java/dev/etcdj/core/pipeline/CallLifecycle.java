@@ -6,6 +6,7 @@ import dev.etcdj.proto.status.EtcdException;
 import java.net.InetSocketAddress;
 import java.util.Objects;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /// The base class of unary and streaming calls, on every transport. A call is first admitted, which
@@ -21,6 +22,7 @@ public abstract sealed class CallLifecycle<P extends Permit> implements Call
   private final CallOrigin origin;
   private @Nullable P permit;
   private @Nullable Runnable onClose;
+  private @Nullable CallWaits waits;
   private String user = "";
 
   /// Whether the call has ended. It is set once, either by the event loop or by the worker thread
@@ -134,6 +136,9 @@ public abstract sealed class CallLifecycle<P extends Permit> implements Call
   abstract void release();
 
   final void runCloseActions() {
+    if (waits != null) {
+      waits.abandon();
+    }
     Runnable actions = onClose;
     onClose = null;
     if (actions != null) {
@@ -174,6 +179,17 @@ public abstract sealed class CallLifecycle<P extends Permit> implements Call
               earlier.run();
               action.run();
             };
+  }
+
+  @Override
+  public final <T> Consumer<T> whileOpen(Consumer<T> callback) {
+    if (hasEnded()) {
+      return _ -> {};
+    }
+    if (waits == null) {
+      waits = new CallWaits();
+    }
+    return waits.add(callback);
   }
 
   @Override

@@ -12,6 +12,7 @@ public interface Permit {
   ///     tries another member
   void checkServing();
 
-  /// Releases the call's memory. Idempotent.
+  /// Releases the call's memory, as soon as no work that cannot be withdrawn refers to the call.
+  /// Idempotent.
   void release();
 }

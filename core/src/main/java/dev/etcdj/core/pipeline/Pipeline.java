@@ -7,8 +7,10 @@ import dev.etcdj.core.pipeline.UnaryOperation.Route;
 import dev.etcdj.core.statemachine.auth.AuthInfo;
 import dev.etcdj.core.statemachine.auth.AuthState;
 import dev.etcdj.core.statemachine.space.StoreSpace;
+import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.proto.status.RpcError;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 
 /// Takes a call through its [Stage]s, on every transport. The methods for the stages appear in the
 /// order in which they run. Each calls the next stage that the call needs, either directly or,
@@ -77,7 +79,8 @@ public final class Pipeline {
     if (!writes.space().allows(cost)) {
       call.permit().checkServingWhenFull();
       // The client gets the error only after the NOSPACE alarm is raised (KV-120).
-      writes.space().refuse(cost, () -> call.failed(RpcError.NO_SPACE.exception()));
+      Consumer<EtcdException> fail = call.whileOpen(call::failed);
+      writes.space().refuse(cost, () -> fail.accept(RpcError.NO_SPACE.exception()));
       return;
     }
     operation.validate(request);
@@ -115,7 +118,7 @@ public final class Pipeline {
       // client that waits for its watch to reach the read's revision need not request one.
       reads.progress().notifyAfter(call);
     }
-    reads.readIndex().await(call);
+    reads.readIndex().await(call.readWhileOpen(call));
   }
 
   /// Identifies the caller. If this member has not yet applied the entry that created the caller's

@@ -28,8 +28,8 @@ public interface ResponseMemory {
   ///     ends, or holds `bytes` and runs `retry` on its event loop
   boolean reserve(long bytes, Runnable retry);
 
-  /// Keeps the reservation until [#release], even if the call ends first. Work that goes on after
-  /// the client has left still needs its memory.
+  /// Keeps the reservation and the call's own memory until [#release], even if the call ends first.
+  /// Work that goes on after the client has left still needs them.
   void retain();
 
   /// Ends one [#retain].

@@ -1,6 +1,7 @@
 package dev.etcdj.core.pipeline;
 
 import com.google.protobuf.MessageLite;
+import dev.etcdj.core.refusal.RefusalReason;
 import dev.etcdj.proto.check.OwnedBy;
 import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.proto.wire.WireMessage;
@@ -87,6 +88,10 @@ public final class StreamLifecycle<Q extends MessageLite> extends CallLifecycle<
   public void onRequest(Q request) {
     try {
       if (!hasEnded()) {
+        // The handler keeps such a request, and the transport counts it only until it is whole.
+        if (operation.takesOneRequest() && !permit().tryAcquire(request.getSerializedSize())) {
+          throw RefusalReason.REQUEST_MEMORY.exception();
+        }
         records.received(request);
         handler.onRequest(request);
       }

@@ -10,9 +10,10 @@ import dev.etcdj.proto.wire.WireMessage;
 import java.util.function.Supplier;
 
 /// The interface through which a [UnaryOperation] handles a call with one request and one response.
-/// The call is also the callback for its own proposal or read index, so that waiting allocates no
-/// callback object. [UnaryLifecycle] implements this interface.
+/// The call is also the callback for its own proposal or read index. [UnaryLifecycle] implements
+/// this interface.
 public interface UnaryCall<Q extends MessageLite> extends Call, ProposalCallback, ReadCallback {
+  /// The call drops its request when it fails or is closed.
   Q request();
 
   /// Returns the identity of the authorized caller. If users or roles have changed since the caller

@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 
 /// The state of a unary call, on every transport. The [Pipeline] moves the call through its
 /// [Stage]s, and [#end] sends the response or the error. This object is also the callback for the
-/// call's proposal or read index, so that waiting allocates no callback object.
+/// call's proposal or read index, and waits through [#whileOpen] for what it cannot withdraw.
 ///
 /// Invariant: once a proposal of the call was applied, the client never gets an error that tells it
 /// to retry, because a retry would repeat the write. Such an error is replaced by
@@ -80,11 +80,6 @@ public final class UnaryLifecycle<Q extends MessageLite> extends CallLifecycle<U
       pipeline.validate(this);
     } catch (RuntimeException e) {
       onException(e);
-    }
-    if (hasEnded()) {
-      // Drop the request now. Under overload, refused requests would otherwise fill the heap while
-      // their errors wait to be sent.
-      request = null;
     }
   }
 
@@ -245,6 +240,8 @@ public final class UnaryLifecycle<Q extends MessageLite> extends CallLifecycle<U
             misleading ? CallErrors.outcomeUnknown() : pipeline.policy().onError(error);
         record.end(sent);
         transport.sendError(sent);
+        // The error may wait for a client that does not read, and no permit pays for that time.
+        release();
       }
     }
   }
@@ -276,6 +273,7 @@ public final class UnaryLifecycle<Q extends MessageLite> extends CallLifecycle<U
     if (!awaitsResult) {
       record.closed();
     }
+    request = null;
     response = null;
     runCloseActions();
   }

@@ -51,6 +51,7 @@
 ///   read may end the call.
 /// - The caller's identity is passed as a parameter, and is never stored in a thread-local.
 /// - A call that waits for its client to read holds no read transaction.
+/// - When a permit ends, no queue refers to its call; see [Call#whileOpen].
 @NullMarked
 package dev.etcdj.core.pipeline;
 

@@ -13,10 +13,16 @@ import org.jspecify.annotations.Nullable;
 /// entry is applied, Raft drops the proposal, the timeout expires, the client cancels, or the
 /// member stops. Only the thread that removes the proposal from [Waiters] may complete it, so the
 /// callback runs at most once.
+///
+/// A proposal that ends without being applied drops its request and its callback, because it may
+/// still be in the queue of the Raft loop.
 public final class Proposal implements LocalProposals.PendingProposal, ProposalListener {
   private final Waiters waiters;
-  private final @Nullable Command command;
-  private final ProposalCallback callback;
+
+  // After the constructor, only the thread that removes the proposal from `waiters` uses these two.
+  private @Nullable Command command;
+  private ProposalCallback callback;
+
   final long startNanos;
   // The request ID. It is set before other threads can find this proposal in `waiters`.
   long id;
@@ -51,7 +57,21 @@ public final class Proposal implements LocalProposals.PendingProposal, ProposalL
 
   /// Stops waiting for the result. The entry may still be applied (KV-28). Thread-safe.
   public void cancel() {
-    waiters.remove(this);
+    var _ = withdraw();
+  }
+
+  private boolean withdraw() {
+    boolean removed = waiters.remove(this);
+    if (removed) {
+      forget();
+    }
+    return removed;
+  }
+
+  private void forget() {
+    command = null;
+    callback = _ -> {};
+    data = NO_DATA;
   }
 
   /// Withdraws this proposal if Raft has not accepted it yet. If Raft has accepted it, the callback
@@ -62,12 +82,14 @@ public final class Proposal implements LocalProposals.PendingProposal, ProposalL
     abandoned = true;
     // This thread may read a stale 0 from `term`. That is harmless: the call then acts like
     // cancel(), and the entry may still be applied.
-    return term == 0 && waiters.remove(this);
+    return term == 0 && withdraw();
   }
 
   void refuse(EtcdException cause) {
     if (waiters.remove(this)) {
-      callback.onProposalResult(new ApplyResult.Refused(cause));
+      ProposalCallback waiting = callback;
+      forget();
+      waiting.onProposalResult(new ApplyResult.Refused(cause));
     }
   }
 
@@ -77,6 +99,11 @@ public final class Proposal implements LocalProposals.PendingProposal, ProposalL
     refuse(RpcError.PROPOSAL_DROPPED.exception());
   }
 
+  @Override
+  public boolean hasEnded() {
+    return !waiters.contains(this);
+  }
+
   /// Returns whether Raft may accept this proposal in `currentTerm`. If so, it also records
   /// `currentTerm` as the proposal's term, for [#isLostIn].
   ///
@@ -84,7 +111,7 @@ public final class Proposal implements LocalProposals.PendingProposal, ProposalL
   /// restricted to a different term, fails as dropped, and the result is also false.
   @Override
   public boolean mayProposeIn(long currentTerm) {
-    if (!waiters.contains(this)) {
+    if (hasEnded()) {
       return false;
     }
     if (abandoned || (onlyInTerm != 0 && currentTerm != onlyInTerm)) {

@@ -160,9 +160,10 @@ public final class Proposer {
   /// membership may have changed in the meantime. The client then decides whether to retry.
   private void proposeAgain(Proposal proposal) {
     proposal.resetTerm();
-    if (proposal.data.length == 0) {
+    byte[] data = proposal.data;
+    if (data.length == 0) {
       proposal.dropped();
-    } else if (!raft.propose(Bytes.wrap(proposal.data), proposal)) {
+    } else if (!raft.propose(Bytes.wrap(data), proposal)) {
       failed.increment();
       proposal.refuse(RefusalReason.RAFT_QUEUE.exception());
     }

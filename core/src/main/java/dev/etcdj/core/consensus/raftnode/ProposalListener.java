@@ -7,6 +7,11 @@ public interface ProposalListener {
   /// Signals that Raft has dropped the proposal, so it will never be applied.
   void dropped();
 
+  /// Whether nobody waits for the proposal any more, so that its queue may discard it.
+  default boolean hasEnded() {
+    return false;
+  }
+
   /// Decides whether the proposal is still wanted. The Raft loop calls this just before it passes
   /// the proposal to Raft.
   ///

@@ -1,6 +1,7 @@
 package dev.etcdj.core.consensus.raftnode;
 
 import dev.etcdj.raft.log.MemoryLog;
+import java.util.ArrayDeque;
 import java.util.Queue;
 import org.jctools.queues.atomic.MpscAtomicArrayQueue;
 import org.jspecify.annotations.Nullable;
@@ -15,10 +16,15 @@ final class ProposalQueue {
 
   private final Queue<Input.Proposed> queue;
 
+  /// The proposals that [#removeEnded] has taken from `queue` and kept. They precede those in
+  /// `queue`, and only the Raft loop uses them.
+  private final Queue<Input.Proposed> kept = new ArrayDeque<>();
+
+  private final int maxKept;
+
   /// The total size of this member's own queued proposals. They are counted separately, so that a
   /// flood of forwarded proposals cannot use up their size limit. They rarely reach the limit,
-  /// because admission control already limits the size of the writes in flight. The exception is a
-  /// stalled disk: writes then time out, but their proposals stay queued.
+  /// because admission control already limits the size of the writes in flight.
   private final ByteCount localBytes;
 
   private final ByteCount forwardedBytes;
@@ -28,11 +34,13 @@ final class ProposalQueue {
   /// must be able to hold all four.
   private final long maxLocalWeight;
 
-  /// @param count the maximum number of proposals, which is rounded up to a power of two
+  /// @param count the maximum number of proposals, which is rounded up to a power of two. While
+  ///     Raft takes none, the queue holds up to twice as many
   /// @param bytes the maximum total size of this member's proposals, and separately of the
   ///     forwarded proposals; small proposals are not counted, and a single proposal may be larger
   ProposalQueue(int count, long bytes) {
     this.queue = new MpscAtomicArrayQueue<>(count);
+    this.maxKept = count;
     this.maxLocalWeight = Math.max(1, bytes / 4);
     this.localBytes = new ByteCount(bytes);
     this.forwardedBytes = new ByteCount(bytes);
@@ -52,12 +60,37 @@ final class ProposalQueue {
   }
 
   Input.@Nullable Proposed poll() {
-    Input.Proposed input = queue.poll();
-    long weight = input == null ? 0 : weightOf(input);
-    if (input != null && weight > 0) {
-      counterOf(input).release(weight);
+    Input.Proposed input = kept.isEmpty() ? queue.poll() : kept.poll();
+    if (input != null) {
+      release(input);
     }
     return input;
+  }
+
+  /// Discards the proposals that have timed out or were abandoned. While Raft takes none, they
+  /// would keep their entries on the heap, and their places from new proposals.
+  void removeEnded() {
+    for (int left = kept.size(); left > 0; left--) {
+      keepUnlessEnded(kept.remove());
+    }
+    for (int left = maxKept; left > 0 && kept.size() < maxKept && !queue.isEmpty(); left--) {
+      keepUnlessEnded(queue.remove());
+    }
+  }
+
+  private void keepUnlessEnded(Input.Proposed input) {
+    if (input.listener().hasEnded()) {
+      release(input);
+    } else {
+      kept.add(input);
+    }
+  }
+
+  private void release(Input.Proposed input) {
+    long weight = weightOf(input);
+    if (weight > 0) {
+      counterOf(input).release(weight);
+    }
   }
 
   private ByteCount counterOf(Input.Proposed input) {

@@ -235,6 +235,9 @@ public final class RaftLoop implements Agent, RaftHandle {
     snapshotRetries.tick();
     pump.tick();
     logCompactor.tick(now);
+    if (!mayPropose()) {
+      proposals.removeEnded();
+    }
     syncStallNanos = pump.syncStallNanos(now);
     return true;
   }

@@ -1,10 +1,11 @@
 package dev.etcdj.core.consensus.read;
 
+import dev.etcdj.core.consensus.propose.Timers;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
-import java.util.PriorityQueue;
+import java.util.TreeSet;
 import java.util.function.LongSupplier;
-import org.jspecify.annotations.Nullable;
 
 /// Runs callbacks when the applied index reaches a given Raft index. While no callback is waiting,
 /// the only cost for the apply loop is one volatile read each time the applied index advances. The
@@ -12,12 +13,13 @@ import org.jspecify.annotations.Nullable;
 public final class AppliedWaits {
   private static final long NONE = Long.MAX_VALUE;
 
-  private record Wait(long index, Runnable ready) {}
+  private record Wait(long index, long order, Runnable ready) {}
 
   private final LongSupplier appliedIndex;
-  // Guarded by `synchronized (waits)`.
-  private final PriorityQueue<Wait> waits =
-      new PriorityQueue<>((a, b) -> Long.compare(a.index, b.index));
+  // These two are guarded by `synchronized (waits)`.
+  private final TreeSet<Wait> waits =
+      new TreeSet<>(Comparator.comparingLong(Wait::index).thenComparingLong(Wait::order));
+  private long sequence;
   // The lowest Raft index for which a callback is waiting. It is written under the lock, and the
   // apply loop reads it without the lock. No callback is missed: await() writes `lowest` and then
   // reads the applied index, while the apply loop advances the applied index and then reads
@@ -30,17 +32,26 @@ public final class AppliedWaits {
 
   /// Runs `ready` when the applied index is at least `index`. If that is already the case, `ready`
   /// runs immediately on this thread. Otherwise it runs later, usually on the apply loop. The wait
-  /// has no timeout and cannot be cancelled.
-  public void await(long index, Runnable ready) {
-    if (appliedIndex.getAsLong() < index) {
-      synchronized (waits) {
-        waits.add(new Wait(index, ready));
-        lowest = Math.min(lowest, index);
-      }
-      applied(appliedIndex.getAsLong());
-    } else {
+  /// has no timeout.
+  ///
+  /// @return cancels the wait
+  public Timers.Handle await(long index, Runnable ready) {
+    if (appliedIndex.getAsLong() >= index) {
       ready.run();
+      return () -> {};
     }
+    Wait wait;
+    synchronized (waits) {
+      wait = new Wait(index, sequence++, ready);
+      waits.add(wait);
+      lowest = Math.min(lowest, index);
+    }
+    applied(appliedIndex.getAsLong());
+    return () -> {
+      synchronized (waits) {
+        waits.remove(wait);
+      }
+    };
   }
 
   /// Runs the callbacks that wait for `index` or a lower index. The apply loop calls this method
@@ -51,13 +62,10 @@ public final class AppliedWaits {
     }
     List<Runnable> ready = new ArrayList<>();
     synchronized (waits) {
-      @Nullable Wait first = waits.peek();
-      while (first != null && first.index <= index) {
-        waits.poll();
-        ready.add(first.ready);
-        first = waits.peek();
+      while (!waits.isEmpty() && waits.first().index <= index) {
+        ready.add(waits.removeFirst().ready);
       }
-      lowest = first == null ? NONE : first.index;
+      lowest = waits.isEmpty() ? NONE : waits.first().index;
     }
     ready.forEach(Runnable::run);
   }

@@ -130,7 +130,8 @@ public final class LinearizableReads {
 
   /// Calls `read.ready()` when a read from the local store is linearizable, or `read.failed()` if
   /// that cannot be confirmed. The call may happen immediately or later. The wait cannot be
-  /// cancelled: a caller that gives up must ignore the callback. Thread-safe.
+  /// cancelled: it keeps `read` and its place until it ends, so a call waits through
+  /// `Call.readWhileOpen`. Thread-safe.
   public void await(ReadCallback read) {
     if (isSingleMemberLeader()) {
       counter(ReadConfirmation.SINGLE_VOTER).increment();

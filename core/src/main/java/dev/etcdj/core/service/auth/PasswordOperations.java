@@ -85,7 +85,8 @@ public final class PasswordOperations {
       if (needsHash(request)) {
         passwords.hash(
             password(request),
-            hash -> call.loop().execute(() -> propose(proposer, call, principal, hash)));
+            call.whileOpen(
+                hash -> call.loop().execute(() -> propose(proposer, call, principal, hash))));
       } else {
         propose(proposer, call, principal, "");
       }
@@ -278,18 +279,19 @@ public final class PasswordOperations {
     /// Returns a callback that runs `next` on the call's event loop, unless the call has ended. If
     /// `next` throws, the call fails with that error.
     private <T> Consumer<T> onLoop(UnaryCall<AuthenticateRequest> call, Consumer<T> next) {
-      return value ->
-          call.loop()
-              .execute(
-                  () -> {
-                    if (!call.hasEnded()) {
-                      try {
-                        next.accept(value);
-                      } catch (RuntimeException e) {
-                        CallErrors.failCall(call, name(), e);
-                      }
-                    }
-                  });
+      return call.whileOpen(
+          value ->
+              call.loop()
+                  .execute(
+                      () -> {
+                        if (!call.hasEnded()) {
+                          try {
+                            next.accept(value);
+                          } catch (RuntimeException e) {
+                            CallErrors.failCall(call, name(), e);
+                          }
+                        }
+                      }));
     }
   }
 }

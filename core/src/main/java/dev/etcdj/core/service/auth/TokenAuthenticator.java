@@ -50,25 +50,26 @@ public final class TokenAuthenticator implements Authenticator {
     if (principal != null) {
       return principal;
     }
-    if (tokens.creationIndex(token) <= appliedIndex) {
+    long creationIndex = tokens.creationIndex(token);
+    if (creationIndex <= appliedIndex) {
       throw RpcError.INVALID_AUTH_TOKEN.exception();
     }
-    awaitEntry(token, callback);
+    awaitEntry(creationIndex, call.readWhileOpen(callback));
     return null;
   }
 
-  /// Waits until this member has applied the log entry that created `token`. The client may have
+  /// Waits until this member has applied the log entry that created a token. The client may have
   /// received the token from a member that is ahead of this one (AUTH-56).
   ///
   /// The wait is a linearizable read, which completes only when this member has applied every entry
   /// that was committed before the read began. If the log index in the token is still above the
   /// applied index after that, no member has issued the token, and `callback` fails.
-  private void awaitEntry(String token, ReadCallback callback) {
+  private void awaitEntry(long creationIndex, ReadCallback callback) {
     readIndex.await(
         new ReadCallback() {
           @Override
           public void ready() {
-            if (tokens.creationIndex(token) > applier.appliedIndex()) {
+            if (creationIndex > applier.appliedIndex()) {
               callback.failed(RpcError.INVALID_AUTH_TOKEN.exception());
             } else {
               callback.ready();

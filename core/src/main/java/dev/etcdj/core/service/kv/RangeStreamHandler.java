@@ -72,7 +72,7 @@ final class RangeStreamHandler implements StreamHandler<RangeRequest>, ReadCallb
     if (received.getSerializable()) {
       begin();
     } else {
-      operation.readIndex.await(this);
+      operation.readIndex.await(call.readWhileOpen(this));
     }
   }
 

@@ -1,5 +1,6 @@
 package dev.etcdj.core.service.lease;
 
+import dev.etcdj.core.consensus.propose.Timers;
 import dev.etcdj.core.consensus.read.ReadCallback;
 import dev.etcdj.core.lease.LeaseOutcome;
 import dev.etcdj.core.lease.LeaseOutcome.Found;
@@ -86,6 +87,11 @@ final class KeepAliveHandler implements StreamHandler<LeaseKeepAliveRequest> {
     respond();
   }
 
+  @Override
+  public void onEnd() {
+    pending.forEach(keepAlive -> keepAlive.inFlight.cancel());
+  }
+
   private void requestNext() {
     if (requested || draining || pending.size() >= MAX_PENDING || !call.isReady()) {
       return;
@@ -170,6 +176,7 @@ final class KeepAliveHandler implements StreamHandler<LeaseKeepAliveRequest> {
     private State state = new State.Waiting();
     private long completedNanos;
     private boolean repeated;
+    private Timers.Handle inFlight = () -> {};
 
     Pending(LeaseKeepAliveRequest request) {
       this.request = request;
@@ -181,7 +188,9 @@ final class KeepAliveHandler implements StreamHandler<LeaseKeepAliveRequest> {
         // revision at which it was already revoked (LEASE-44).
         header = operation.headers.encode(operation.state.kv().revision());
         boolean inBacklog = pending.size() > BACKLOG_THRESHOLD && pending.peek() != this;
-        operation.renewals.keepAlive(request.getID(), inBacklog, this::received);
+        inFlight =
+            operation.renewals.keepAlive(
+                request.getID(), inBacklog, call.whileOpen(this::received));
       }
     }
 

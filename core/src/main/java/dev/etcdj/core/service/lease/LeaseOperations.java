@@ -46,6 +46,7 @@ import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.proto.status.RpcError;
 import java.util.List;
 import java.util.NavigableSet;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /// The RPCs of the service `etcdserverpb.Lease`.
@@ -187,18 +188,20 @@ public final class LeaseOperations {
       AuthInfo principal = call.principal();
       LeaseTimeToLiveRequest request = call.request();
       memory.retain();
-      renewals.timeToLive(
-          request.getID(),
-          request.getKeys(),
-          outcome ->
-              call.loop()
-                  .execute(
-                      () -> {
-                        memory.release();
-                        if (!call.hasEnded()) {
-                          received(call, principal, outcome);
-                        }
-                      }));
+      Timers.Handle query =
+          renewals.timeToLive(
+              request.getID(),
+              request.getKeys(),
+              outcome ->
+                  call.loop()
+                      .execute(
+                          () -> {
+                            memory.release();
+                            if (!call.hasEnded()) {
+                              received(call, principal, outcome);
+                            }
+                          }));
+      call.onClose(query::cancel);
     }
 
     private void received(
@@ -258,7 +261,7 @@ public final class LeaseOperations {
 
     @Override
     public @Nullable ByteString ceilingKey(long lease, ByteString from) {
-      return sorted.get().ceiling(from);
+      return Objects.requireNonNull(sorted.get()).ceiling(from);
     }
 
     @Override

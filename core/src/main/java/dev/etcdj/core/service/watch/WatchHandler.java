@@ -7,6 +7,7 @@ import dev.etcdj.core.pipeline.StreamCall;
 import dev.etcdj.core.pipeline.StreamHandler;
 import dev.etcdj.core.pipeline.WatchFlowControl;
 import dev.etcdj.core.pipeline.WatchSendTimer;
+import dev.etcdj.core.refusal.RefusalReason;
 import dev.etcdj.core.statemachine.auth.AuthInfo;
 import dev.etcdj.core.statemachine.wire.WatchReply;
 import dev.etcdj.mvcc.watch.WatchMessage;
@@ -72,6 +73,9 @@ final class WatchHandler
   /// The request that is being served, or null. The field stays set while authentication waits for
   /// this member to apply the log entry that created the caller's token.
   private @Nullable WatchRequest pendingRequest;
+
+  /// What the permit holds for `pendingRequest` while that waits.
+  private long pendingBytes;
 
   WatchHandler(WatchOperations.Watch operation, StreamCall call, Access access) {
 
@@ -139,6 +143,7 @@ final class WatchHandler
     switch (request.getRequestUnionCase()) {
       case CREATE_REQUEST -> {
         if (!create(request)) {
+          holdPending(request);
           return;
         }
       }
@@ -150,7 +155,23 @@ final class WatchHandler
     finishRequest();
   }
 
+  private void holdPending(WatchRequest request) {
+    if (pendingBytes > 0 || pendingRequest == null) {
+      return;
+    }
+    long bytes =
+        request.getSerializedSize()
+            + (long) Integer.BYTES * request.getCreateRequest().getFiltersCount();
+    if (call.permit().tryAcquire(bytes)) {
+      pendingBytes = bytes;
+    } else {
+      call.fail(RefusalReason.REQUEST_MEMORY.exception());
+    }
+  }
+
   private void finishRequest() {
+    call.permit().release(pendingBytes);
+    pendingBytes = 0;
     pendingRequest = null;
     wantsRequest = true;
     sendOneRound();
@@ -358,6 +379,7 @@ final class WatchHandler
 
   @Override
   public void onEnd() {
+    pendingRequest = null;
     watchFlowControl.close();
     progress.close();
     stream.close();

@@ -340,6 +340,35 @@ class RaftLoopTest {
     assertEquals(2, node.log.lastIndex());
   }
 
+  /// KV-28: without a leader, more proposals may end than the queue has places.
+  @Test
+  void proposalsThatHaveEndedLeaveTheQueueWithoutALeader() {
+    LoopHarness node = new LoopHarness(1L, 2L, 3L);
+    ProposalListener ended =
+        new ProposalListener() {
+          @Override
+          public void dropped() {}
+
+          @Override
+          public boolean hasEnded() {
+            return true;
+          }
+        };
+    assertTrue(node.loop.propose(DATA, () -> {}));
+    for (int round = 0; round < 3; round++) {
+      int queued = 0;
+      while (node.loop.propose(DATA, ended)) {
+        queued++;
+      }
+      assertTrue(queued > 0, "round " + round);
+      node.tick(1);
+    }
+
+    node.loop.step(new Message.Heartbeat(2, 1, 1, 0, Bytes.EMPTY));
+    node.settle();
+    assertEquals(1, of(Message.Propose.class, node.sent).getFirst().entries().size());
+  }
+
   /// No mark lies past what the store has durably committed, and no segment is released before
   /// the mark itself is durable (RAFT-151).
   @Test

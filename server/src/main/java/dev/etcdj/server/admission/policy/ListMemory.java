@@ -19,6 +19,7 @@ import org.jspecify.annotations.Nullable;
 final class ListMemory implements ResponseMemory, Waiter {
   private final Admission admission;
   private final UnaryLifecycle<?> call;
+  private final Runnable afterRelease;
 
   /// Null while the response is small, so that a small one takes no lock.
   private MemoryQueue.@Nullable Reservation reservation;
@@ -29,7 +30,9 @@ final class ListMemory implements ResponseMemory, Waiter {
   private int retained;
   private boolean closed;
 
-  ListMemory(Admission admission, UnaryLifecycle<?> call) {
+  /// @param afterRelease runs after each [#release]
+  ListMemory(Admission admission, UnaryLifecycle<?> call, Runnable afterRelease) {
+    this.afterRelease = afterRelease;
     this.admission = admission;
     this.call = call;
   }
@@ -96,6 +99,11 @@ final class ListMemory implements ResponseMemory, Waiter {
   public void release() {
     retained--;
     releaseIfUnused();
+    afterRelease.run();
+  }
+
+  boolean isRetained() {
+    return retained > 0;
   }
 
   /// The call's permit is released. This may be called again.

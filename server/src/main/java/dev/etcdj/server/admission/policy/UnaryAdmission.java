@@ -57,6 +57,7 @@ final class UnaryAdmission<Q extends MessageLite> extends CallAdmission<UnaryLif
   private @Nullable StoreRead read;
 
   private boolean responseReserved;
+  private boolean released;
   private @Nullable ListMemory list;
 
   /// The size of a response that waits for memory on the heap.
@@ -81,8 +82,9 @@ final class UnaryAdmission<Q extends MessageLite> extends CallAdmission<UnaryLif
     requestBytes = bytes;
     int ops = call.request() instanceof TxnRequest txn ? ops(txn) : 0;
     parsedBytes = ops <= FEW_OPS ? 0 : ops * HEAP_BYTES_PER_OP;
-    // The transport has reserved what lies beyond its first flow-control window.
-    if (!account.tryAdd(Math.min(bytes, RequestBudget.WINDOW_BYTES) + parsedBytes)) {
+    // The transport has reserved what lies beyond its first window. A nested call has no transport.
+    if (!account.tryAdd(
+        (nested ? bytes : Math.min(bytes, RequestBudget.WINDOW_BYTES)) + parsedBytes)) {
       throw RefusalReason.REQUEST_MEMORY.exception();
     }
     if (dependsOnApply && refusesToWait()) {
@@ -189,6 +191,7 @@ final class UnaryAdmission<Q extends MessageLite> extends CallAdmission<UnaryLif
     if (held != null) {
       held.leave(revision);
     }
+    closeIfUnused();
   }
 
   private void releaseQuota(@Nullable OpResult result) {
@@ -230,7 +233,7 @@ final class UnaryAdmission<Q extends MessageLite> extends CallAdmission<UnaryLif
   @Override
   public ResponseMemory responseMemory() {
     if (list == null) {
-      list = new ListMemory(control.admission, call);
+      list = new ListMemory(control.admission, call, this::closeIfUnused);
     }
     return list;
   }
@@ -265,9 +268,18 @@ final class UnaryAdmission<Q extends MessageLite> extends CallAdmission<UnaryLif
   public void release() {
     releaseQuota(null);
     read = null;
-    account.close();
+    released = true;
     if (list != null) {
       list.callClosed();
+    }
+    closeIfUnused();
+  }
+
+  /// A write that Raft has accepted, and a query that was sent to the leader, cannot be withdrawn.
+  /// They keep their call on the heap, so it stays counted until they end.
+  private void closeIfUnused() {
+    if (released && ticket == null && (list == null || !list.isRetained())) {
+      account.close();
     }
   }
 
@@ -311,7 +323,7 @@ final class UnaryAdmission<Q extends MessageLite> extends CallAdmission<UnaryLif
 
   @Override
   public ByteString key() {
-    return call.operation().key(call.request());
+    return call.hasEnded() ? ByteString.EMPTY : call.operation().key(call.request());
   }
 
   /// Each kind of call without a key has a share of its own.
@@ -332,7 +344,7 @@ final class UnaryAdmission<Q extends MessageLite> extends CallAdmission<UnaryLif
 
   @Override
   boolean awaitsClient() {
-    return call.hasEnded();
+    return call.hasEnded() && !released;
   }
 
   /// Ends only a call that could stay open forever: its request is missing, or it waits for a lock.

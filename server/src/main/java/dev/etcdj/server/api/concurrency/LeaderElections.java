@@ -41,11 +41,14 @@ public final class LeaderElections {
             .enter(request.getValue())
             .thenCompose(entry -> proclaimed(client, contender, request.getValue(), entry))
             .thenCompose(
-                entry ->
-                    entry.owns()
-                        ? CompletableFuture.completedFuture(entry)
-                        : contender.awaitTurn().thenApply(_ -> entry))
-            .thenApply(entry -> won(contender, request.getName(), entry.header()));
+                entry -> {
+                  // Not the entry, whose earlier value would stay on the heap during the wait.
+                  ResponseHeader header = entry.header();
+                  return entry.owns()
+                      ? CompletableFuture.completedFuture(header)
+                      : contender.awaitTurn().thenApply(_ -> header);
+                })
+            .thenApply(header -> won(contender, request.getName(), header));
     return Pending.of(contender, won, false);
   }
 

@@ -26,7 +26,7 @@ final class MethodDescriptors {
       MethodType type, String name, Q example, long maxFields) {
     RequestParser<Message> parser = RequestParser.of((Message) example);
     return MethodDescriptor.<Incoming<Q>, WireMessage>newBuilder(
-            new Requests<>(parser, example, maxFields), RESPONSES)
+            new Requests<>(parser, example, maxFields, type == MethodType.UNARY), RESPONSES)
         .setType(type)
         .setFullMethodName(name)
         .setSampledToLocalTracing(false)
@@ -47,7 +47,7 @@ final class MethodDescriptors {
       };
 
   private record Requests<Q extends MessageLite>(
-      RequestParser<Message> parser, Q example, long maxFields)
+      RequestParser<Message> parser, Q example, long maxFields, boolean unary)
       implements MethodDescriptor.Marshaller<Incoming<Q>> {
     @Override
     public InputStream stream(Incoming<Q> value) {
@@ -62,7 +62,12 @@ final class MethodDescriptors {
         return new Incoming<>(example, bytes, RefusalReason.tooManyFields(maxFields));
       }
       try {
-        return new Incoming<>((Q) parser.parse(bytes), bytes, null);
+        Message message = parser.parse(bytes);
+        if (!unary && message.getSerializedSize() < bytes.length) {
+          // A stream counts the size of the message, whose keys would also keep the unknown fields.
+          message = parser.parse(message.toByteArray());
+        }
+        return new Incoming<>((Q) message, bytes, null);
       } catch (IOException e) {
         // The port answers it, with the text that clients know.
         throw new UncheckedIOException(e);

@@ -147,7 +147,7 @@ public final class ClusterOperations {
 
     @Override
     protected void propose(Proposer proposer, UnaryCall<MemberRemoveRequest> call, AuthInfo who) {
-      changes().remove(call.request().getID(), call);
+      changes().remove(call.request().getID(), call.whileOpen(call::onProposalResult)::accept);
     }
 
     @Override
@@ -189,7 +189,10 @@ public final class ClusterOperations {
 
     @Override
     protected void propose(Proposer proposer, UnaryCall<MemberPromoteRequest> call, AuthInfo who) {
-      changes().promote(call.request().getID(), call.caller().token(), call);
+      // The request to the leader may outlive the call, so it gets no token that was not verified.
+      String token = who.user().isEmpty() ? null : call.caller().token();
+      changes()
+          .promote(call.request().getID(), token, call.whileOpen(call::onProposalResult)::accept);
     }
 
     @Override

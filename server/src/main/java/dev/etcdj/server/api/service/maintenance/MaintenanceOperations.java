@@ -102,12 +102,13 @@ public final class MaintenanceOperations {
 
     @Override
     protected void read(UnaryCall<HashKVRequest> call) {
-      queue.begin(call, () -> WorkerThreads.start("hash-kv", () -> hash(call)));
+      long revision = call.request().getRevision();
+      queue.begin(call, () -> WorkerThreads.start("hash-kv", () -> hash(call, revision)));
     }
 
-    private void hash(UnaryCall<HashKVRequest> call) {
+    private void hash(UnaryCall<HashKVRequest> call, long revision) {
       try {
-        HashResult hash = state.kv().hash(call.request().getRevision());
+        HashResult hash = state.kv().hash(revision);
         call.loop().execute(() -> call.reply(answer(hash)));
       } catch (RuntimeException e) {
         call.loop().execute(() -> CallErrors.failCall(call, name(), e));
