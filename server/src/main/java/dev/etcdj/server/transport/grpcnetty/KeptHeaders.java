@@ -1,6 +1,5 @@
 package dev.etcdj.server.transport.grpcnetty;
 
-import dev.etcdj.server.transport.call.Gzip;
 import io.grpc.Metadata;
 import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpHeaderValues;
@@ -24,7 +23,6 @@ public final class KeptHeaders {
   private static final int MAX_HEADERS = 8;
   private static final AsciiString GRPC = AsciiString.of("application/grpc");
   private static final AsciiString ACCEPT_ENCODING = AsciiString.of("grpc-accept-encoding");
-  private static final AsciiString GZIP = AsciiString.of(Gzip.NAME);
 
   private final byte[][] pairs = new byte[2 * MAX_HEADERS][];
   private int filled;
@@ -46,7 +44,7 @@ public final class KeptHeaders {
             .add(HttpHeaderNames.CONTENT_TYPE, GRPC)
             .add(HttpHeaderNames.TE, HttpHeaderValues.TRAILERS)
             // grpc-go responds in the request's encoding; grpc-java only if the client lists it.
-            .add(ACCEPT_ENCODING, GZIP);
+            .add(ACCEPT_ENCODING, HttpHeaderValues.GZIP);
     CharSequence path = received.path();
     if (path != null) {
       headers.path(new AsciiString(path, 0, Math.min(path.length(), MAX_VALUE_BYTES)));
