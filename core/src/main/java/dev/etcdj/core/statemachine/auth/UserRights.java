@@ -41,8 +41,7 @@ record UserRights(boolean root, List<RoleRights> roles) {
     }
     ByteString end = key;
     for (int at = 0, misses = 0; misses < roles.size(); at = (at + 1) % roles.size()) {
-      RoleRights role = roles.get(at);
-      GrantedKeys.Interval found = (write ? role.write() : role.read()).get().containing(end);
+      GrantedKeys.Interval found = roles.get(at).keys(write).containing(end);
       if (found == null) {
         misses++;
         continue;
