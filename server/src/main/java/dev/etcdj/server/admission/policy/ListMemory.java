@@ -14,7 +14,7 @@ import dev.etcdj.server.admission.Waiter;
 import org.jspecify.annotations.Nullable;
 
 /// The memory of a call that lists something other than a range of keys. It shares the queue of
-/// [BigReads], so that it delays no write.
+/// [BigReads], so that it delays no write. Like those, it waits until its client leaves.
 @OwnedBy("event-loop")
 final class ListMemory implements ResponseMemory, Waiter {
   private final Admission admission;
@@ -52,7 +52,7 @@ final class ListMemory implements ResponseMemory, Waiter {
     }
     bytes = wanted;
     retry = then;
-    if (reservation.reserve(wanted, Admission.MAX_WAIT_NANOS)) {
+    if (reservation.reserve(wanted)) {
       retry = null;
       return true;
     }

@@ -41,6 +41,7 @@ import dev.etcdj.proto.leasepb.LeaseInternalResponse;
 import dev.etcdj.raft.confchange.ConfChange;
 import dev.etcdj.raft.log.Bytes;
 import dev.etcdj.raft.log.EntryType;
+import dev.etcdj.server.admission.Admission;
 import dev.etcdj.server.admission.MemoryQueue;
 import dev.etcdj.server.admission.PeerResponses;
 import dev.etcdj.server.admission.memory.MemoryPool.Use;
@@ -148,6 +149,7 @@ class ListMemoryTest {
     Runnable release = fillTheMemory();
     Exchange waiting = start.get();
     assertNull(waiting.response);
+    member.machine.advance(2 * Admission.MAX_WAIT_NANOS);
     assertEquals(1, memory.waiting());
     release.run();
     assertEquals("", waiting.error);
