@@ -60,8 +60,11 @@ final class UnaryAdmission<Q extends MessageLite> extends CallAdmission<UnaryLif
   private boolean released;
   private @Nullable ListMemory list;
 
-  /// The size of a response that waits for memory on the heap.
-  private int builtBytes;
+  /// The heap of a write's result, in addition to the size of its response.
+  private long resultOverheadBytes;
+
+  /// The heap of a response that waits for memory.
+  private long builtBytes;
 
   UnaryAdmission(
       OverloadControl control, UnaryLifecycle<Q> call, RequestClass requestClass, boolean nested) {
@@ -178,6 +181,7 @@ final class UnaryAdmission<Q extends MessageLite> extends CallAdmission<UnaryLif
           case null -> 0;
         });
     releaseQuota(executed);
+    resultOverheadBytes = executed == null ? 0 : ResponseCost.overheadBytes(executed);
   }
 
   @Override
@@ -247,8 +251,8 @@ final class UnaryAdmission<Q extends MessageLite> extends CallAdmission<UnaryLif
     }
     MemoryQueue.Outcome outcome = account.response(this).resizeBuilt(bytes);
     if (outcome == MemoryQueue.Outcome.WAITING) {
-      builtBytes = bytes;
-      account.add(bytes);
+      builtBytes = bytes + resultOverheadBytes;
+      account.add(builtBytes);
     } else if (outcome == MemoryQueue.Outcome.OVERFLOW) {
       call.fail(CallErrors.outcomeUnknown());
     }

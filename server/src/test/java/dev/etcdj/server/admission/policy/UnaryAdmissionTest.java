@@ -135,6 +135,51 @@ class UnaryAdmissionTest {
     assertEquals(1, memory.waiting());
   }
 
+  private TestClient.Exchange putAndListKeys(long revision) {
+    RangeRequest.Builder keys =
+        get("s").toBuilder().setRangeEnd(key("t")).setKeysOnly(true).setRevision(revision);
+    TxnRequest request =
+        TxnRequest.newBuilder()
+            .addSuccess(RequestOp.newBuilder().setRequestPut(put("written", 1)))
+            .addSuccess(RequestOp.newBuilder().setRequestRange(keys))
+            .build();
+    TestClient.Exchange call = connect(pipeline).call(txn, request);
+    member.machine.run();
+    return call;
+  }
+
+  /// Stores 1,000 small keys, and leaves no room for a response that lists them.
+  private void storeSmallKeysAndFillTheMemory() {
+    for (int i = 0; i < 1_000; i++) {
+      store("s" + i, 1);
+    }
+    store("large", 800_000);
+    assertNotNull(connect(pipeline).call(range, get("large")).response);
+  }
+
+  @Test
+  void keysWithoutValuesAreForeseen() {
+    storeSmallKeysAndFillTheMemory();
+    assertNull(putAndListKeys(0).response);
+    assertFalse(exists("written"));
+  }
+
+  /// The estimate knows only the current keys, and this transaction lists deleted ones.
+  @Test
+  void anUnexpectedResponseIsCountedAtItsSizeOnTheHeap() {
+    storeSmallKeysAndFillTheMemory();
+    long revision = member.machine.kv.revision();
+    member.commit(
+        InternalRaftRequest.newBuilder()
+            .setDeleteRange(DeleteRangeRequest.newBuilder().setKey(key("s")).setRangeEnd(key("t")))
+            .build());
+    long before = member.admission.pool().heldBytes(Use.CALLS);
+    assertNull(putAndListKeys(revision).response);
+    assertTrue(exists("written"));
+    // Each key-value is an array with a header of 16 bytes, and at least 12 bytes of content.
+    assertTrue(member.admission.pool().heldBytes(Use.CALLS) - before > 1_000 * (16 + 12));
+  }
+
   @Test
   void aWriteThatWaitsTooLongTimesOutAndIsNotApplied() {
     var _ = fillTheMemory();
