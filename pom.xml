@@ -50,8 +50,10 @@
     <project.build.outputTimestamp>2026-01-01T00:00:00Z</project.build.outputTimestamp>
 
     <opentelemetry.version>1.68.0</opentelemetry.version>
-    <!-- 1.86 needs a class that the Netty of supported frameworks lacks; testing/sample/run shows it. -->
+    <!-- What the libraries ask of a project that uses them. 1.86 needs a class that the Netty of supported
+         frameworks lacks; testing/sample/run shows it. The profile own-build has the version that the programs ship. -->
     <grpc.version>1.85.1</grpc.version>
+    <guava.version>33.8.0-jre</guava.version>
     <protoc-gen-grpc-java.version>1.83.1</protoc-gen-grpc-java.version>
     <protobuf.version>4.37.1</protobuf.version>
     <netty.version>4.2.22.Final</netty.version>
@@ -232,6 +234,11 @@
         <groupId>com.google.code.gson</groupId>
         <artifactId>gson</artifactId>
         <version>${gson.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>com.google.guava</groupId>
+        <artifactId>guava</artifactId>
+        <version>${guava.version}</version>
       </dependency>
       <dependency>
         <groupId>com.nimbusds</groupId>
@@ -496,6 +503,19 @@
   </build>
 
   <profiles>
+    <!-- The programs bring their own Netty, so they take the newest gRPC. This profile is active when these
+         sources are built, and not when another project reads the pom from a repository. -->
+    <profile>
+      <id>own-build</id>
+      <activation>
+        <file>
+          <exists>${basedir}/pom.xml</exists>
+        </file>
+      </activation>
+      <properties>
+        <grpc.version>1.86.0</grpc.version>
+      </properties>
+    </profile>
     <profile>
       <!-- Later versions hand a module's jar to the jar tool of Maven's own JDK, whatever the toolchain,
            and an older one cannot read our descriptors. The launchers and bin/dist run Maven on JDK 25. -->
