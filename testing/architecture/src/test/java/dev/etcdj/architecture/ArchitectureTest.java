@@ -398,11 +398,14 @@ class ArchitectureTest {
           .orShould()
           .callMethod(Thread.class, "sleep", long.class);
 
+  /// The JDK hands a generator to `DiallingProvider`, which only passes it on (ADR 20).
   @ArchTest
   static final ArchRule RANDOMNESS_COMES_IN =
       noClasses()
           .that()
           .resideOutsideOfPackages(EDGES)
+          .and()
+          .doNotHaveFullyQualifiedName("dev.etcdj.proto.x509.DiallingProvider$Context")
           .should()
           .callMethod(Math.class, "random")
           .orShould()
