@@ -27,6 +27,7 @@ public final class BboltReader implements AutoCloseable {
 
   private final Path file;
   private final FileChannel channel;
+  private final long fileBytes;
   private final Meta meta;
 
   /// Per name the bucket's value in the root: a root page's id, or an inline page.
@@ -43,12 +44,13 @@ public final class BboltReader implements AutoCloseable {
   private BboltReader(Path file, FileChannel channel, boolean whole) throws IOException {
     this.file = file;
     this.channel = channel;
+    this.fileBytes = channel.size();
     this.meta = newestMeta();
     long needed = meta.pages() * meta.pageBytes();
-    if (whole && channel.size() < needed) {
-      throw unexpected(channel.size(), "a file of " + needed + " bytes or more", "its end");
+    if (whole && fileBytes < needed) {
+      throw unexpected(fileBytes, "a file of " + needed + " bytes or more", "its end");
     }
-    Cursor names = new Cursor(true, page(meta.root(), 0, null));
+    Cursor names = new Cursor(true, page(meta.root(), null));
     while (names.next()) {
       if (names.value().length < BboltFormat.BUCKET_BYTES) {
         throw unexpected(meta.root() * meta.pageBytes(), "a bucket", "a shorter value");
@@ -112,7 +114,7 @@ public final class BboltReader implements AutoCloseable {
     ByteBuffer header = BboltFormat.buffer(value.length).put(value).flip();
     long root = header.getLong(0);
     if (root != 0) {
-      return new Cursor(false, page(root, 0, null));
+      return new Cursor(false, page(root, null));
     }
     if (value.length < BboltFormat.BUCKET_BYTES + BboltFormat.HEADER_BYTES) {
       throw unexpected(-1, "an inline page for bucket " + bucket, value.length + " bytes");
@@ -133,7 +135,8 @@ public final class BboltReader implements AutoCloseable {
     private final ArrayDeque<Place> path = new ArrayDeque<>();
     private byte @Nullable [] key;
     private byte[] value = {};
-    private long pagesRead;
+    private long pageBytesRead;
+    private long pairBytesRead;
 
     /// Memory of a page that was left, for the next one.
     private @Nullable ByteBuffer spare;
@@ -171,7 +174,10 @@ public final class BboltReader implements AutoCloseable {
     }
 
     private void descend(Place from) {
-      path.push(new Place(page(from.page.child(from.next++), ++pagesRead, spare)));
+      BboltPage child = page(from.page.child(from.next++), spare);
+      pageBytesRead += child.memory().limit();
+      requireWithinFile(pageBytesRead);
+      path.push(new Place(child));
       spare = null;
       if (path.size() > MOST_LEVELS) {
         throw unexpected(-1, "at most " + MOST_LEVELS + " levels", "more");
@@ -201,6 +207,15 @@ public final class BboltReader implements AutoCloseable {
       }
       key = read;
       value = page.value(at);
+      pairBytesRead += (long) read.length + value.length;
+      requireWithinFile(pairBytesRead);
+    }
+
+    /// A walk meets each page and each pair once, unless the tree has a loop or shares bytes.
+    private void requireWithinFile(long bytesRead) {
+      if (bytesRead > fileBytes) {
+        throw unexpected(-1, "a tree of at most " + fileBytes + " bytes", "more");
+      }
     }
 
     public byte[] key() {
@@ -215,13 +230,13 @@ public final class BboltReader implements AutoCloseable {
     }
   }
 
-  /// @param pagesRead how many the walk has read before; more than there are means a loop
   /// @param spare is used if it is large enough
-  private BboltPage page(long id, long pagesRead, @Nullable ByteBuffer spare) {
-    if (id < BboltFormat.FIRST_PAGE || id >= meta.pages() || pagesRead > meta.pages()) {
+  private BboltPage page(long id, @Nullable ByteBuffer spare) {
+    if (id < BboltFormat.FIRST_PAGE || id >= meta.pages()) {
       throw unexpected(-1, "a page below " + meta.pages(), "page " + id);
     }
     long offset = id * meta.pageBytes();
+    requireBytes(offset, meta.pageBytes());
     ByteBuffer header = read(offset, room(spare, meta.pageBytes()));
     long overflow = Integer.toUnsignedLong(header.getInt(12));
     if (header.getLong(0) != id) {
@@ -235,11 +250,19 @@ public final class BboltReader implements AutoCloseable {
       return new BboltPage(file, offset, header, 0);
     }
     requireUse(offset, header, overflow * meta.pageBytes());
+    requireBytes(offset, bytes);
     ByteBuffer whole =
         header.capacity() >= bytes
             ? header.limit((int) bytes).position(meta.pageBytes())
             : BboltFormat.buffer((int) bytes).put(header);
     return new BboltPage(file, offset, read(offset, whole), 0);
+  }
+
+  /// The meta page may name more or larger pages than the file has, and they must get no memory.
+  private void requireBytes(long offset, long bytes) {
+    if (bytes > fileBytes - offset) {
+      throw unexpected(Math.max(offset, fileBytes), bytes + " bytes from " + offset, "the end");
+    }
   }
 
   private static ByteBuffer room(@Nullable ByteBuffer spare, int bytes) {
@@ -267,7 +290,7 @@ public final class BboltReader implements AutoCloseable {
     }
   }
 
-  private Meta newestMeta() throws IOException {
+  private Meta newestMeta() {
     List<Meta> valid = new ArrayList<>();
     Meta first = metaAt(0);
     if (first != null) {
@@ -285,8 +308,8 @@ public final class BboltReader implements AutoCloseable {
         .orElseThrow(() -> unexpected(0, "a bbolt meta page", "none, nor a second one"));
   }
 
-  private @Nullable Meta metaAt(long offset) throws IOException {
-    if (channel.size() < offset + BboltFormat.HEADER_BYTES + BboltFormat.META_BYTES) {
+  private @Nullable Meta metaAt(long offset) {
+    if (fileBytes < offset + BboltFormat.HEADER_BYTES + BboltFormat.META_BYTES) {
       return null;
     }
     ByteBuffer meta = read(offset, BboltFormat.HEADER_BYTES + BboltFormat.META_BYTES);
@@ -297,7 +320,8 @@ public final class BboltReader implements AutoCloseable {
             && meta.getInt(start + 4) == BboltFormat.VERSION
             && meta.getLong(start + 56) == BboltFormat.checksum(meta, start)
             && pageBytes >= 1024
-            && Integer.bitCount(pageBytes) == 1;
+            && Integer.bitCount(pageBytes) == 1
+            && Long.compareUnsigned(meta.getLong(start + 40), Long.MAX_VALUE / pageBytes) <= 0;
     return valid
         ? new Meta(
             pageBytes, meta.getLong(start + 16), meta.getLong(start + 40), meta.getLong(start + 48))
