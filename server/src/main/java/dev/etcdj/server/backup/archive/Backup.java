@@ -276,7 +276,7 @@ public final class Backup implements AutoCloseable {
     if (in.hasRemaining() || (tag != 0 && tag != Envelope.tag(0, in.array()))) {
       throw DamagedObjectException.damaged(name, "its entries belong to another object");
     }
-    List<BackupEntry> entries = BackupEntry.decode(second, header.firstIndex());
+    List<BackupEntry> entries = BackupEntry.decode(name, second, header.firstIndex());
     if (header.firstIndex() + entries.size() != header.end().index() + 1) {
       throw DamagedObjectException.damaged(name, "its header names other entries than it holds");
     }

@@ -38,14 +38,22 @@ public record BackupEntry(Entry entry, long revision, long timeMillis) {
     return out.array();
   }
 
-  static List<BackupEntry> decode(byte[] bytes, long firstIndex) {
+  static List<BackupEntry> decode(String name, byte[] bytes, long firstIndex)
+      throws DamagedObjectException {
     List<BackupEntry> entries = new ArrayList<>();
     for (ByteBuffer in = ByteBuffer.wrap(bytes); in.hasRemaining(); ) {
+      if (in.remaining() < HEAD_BYTES) {
+        throw DamagedObjectException.damaged(name, "it ends within an entry");
+      }
       long term = in.getLong();
       long revision = in.getLong();
       long timeMillis = in.getLong();
-      EntryType type = type(in.get());
-      byte[] data = new byte[in.getInt()];
+      EntryType type = type(name, in.get());
+      int length = in.getInt();
+      if (length < 0 || length > in.remaining()) {
+        throw DamagedObjectException.damaged(name, "it ends within an entry");
+      }
+      byte[] data = new byte[length];
       in.get(data);
       Entry entry = new Entry(term, firstIndex + entries.size(), type, Bytes.wrap(data));
       entries.add(new BackupEntry(entry, revision, timeMillis));
@@ -53,12 +61,12 @@ public record BackupEntry(Entry entry, long revision, long timeMillis) {
     return entries;
   }
 
-  private static EntryType type(int number) {
+  private static EntryType type(String name, int number) throws DamagedObjectException {
     for (EntryType type : EntryType.values()) {
       if (type.number() == number) {
         return type;
       }
     }
-    throw new IllegalArgumentException("entry type " + number);
+    throw DamagedObjectException.damaged(name, "it holds an entry of type " + number);
   }
 }

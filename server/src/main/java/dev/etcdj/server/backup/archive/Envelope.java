@@ -48,6 +48,12 @@ final class Envelope {
   private static final int CIPHER_SLICE_BYTES = 4 << 10;
   private static final int ZSTD_LEVEL = 1;
 
+  /// The zstd frame of no contents has this length.
+  private static final int MIN_FRAME_BYTES = 9;
+
+  /// A zstd block takes at least 4 bytes, and holds at most 128 KiB (RFC 8878, section 3.1.1.2).
+  private static final int MAX_COMPRESSION = 32 << 10;
+
   /// The first one encrypts; none: no encryption.
   private final List<SecretKey> keys;
 
@@ -205,6 +211,9 @@ final class Envelope {
 
   private static byte[] decompress(String name, byte[] in, int offset, int length, int plainBytes)
       throws DamagedObjectException {
+    if (length < MIN_FRAME_BYTES || plainBytes > (long) length * MAX_COMPRESSION) {
+      throw DamagedObjectException.damaged(name, "its contents have the wrong length");
+    }
     byte[] plain = new byte[plainBytes];
     try {
       if (Zstd.decompressByteArray(plain, 0, plainBytes, in, offset, length) != plainBytes) {
