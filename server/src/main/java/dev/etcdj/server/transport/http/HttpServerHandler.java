@@ -248,7 +248,7 @@ public final class HttpServerHandler extends ChannelInboundHandlerAdapter
     RequestTarget.toOriginForm(head);
     HttpReply decided = decidedBeforeRouting(head);
     if (decided == null) {
-      decided = RequestTarget.redirect(head, options.router());
+      decided = RequestTarget.refusalOrRedirect(head, options.router());
     }
     if (decided != null) {
       body = discardThen(decided);

@@ -3,6 +3,7 @@ package dev.etcdj.server.transport.http;
 import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpMethod;
 import io.netty.handler.codec.http.HttpRequest;
+import io.netty.handler.codec.http.QueryStringDecoder;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -32,15 +33,19 @@ final class RequestTarget {
 
   /// Redirects a path with empty or dot segments to its clean form, and the root of a subtree to
   /// the path with the final slash. A client whose endpoint ends in a slash sends `//v3/kv/put`.
+  /// A path with a malformed escape gets status 400, so that every route can decode its path.
   ///
-  /// @return null when the path needs no redirect
-  static @Nullable HttpReply redirect(HttpRequest head, Router router) {
+  /// @return null when the path can be routed
+  static @Nullable HttpReply refusalOrRedirect(HttpRequest head, Router router) {
     String target = head.uri();
     if (!target.startsWith("/")) {
       return null;
     }
     int mark = target.indexOf('?');
     String path = mark < 0 ? target : target.substring(0, mark);
+    if (hasMalformedEscape(path)) {
+      return HttpReply.error(400, "400 Bad Request").closing();
+    }
     String clean = clean(path);
     if (router.isSubtreeRoot(clean)) {
       clean += "/";
@@ -55,6 +60,15 @@ final class RequestTarget {
     String page = "<a href=\"" + location.replace("&", "&amp;") + "\">Temporary Redirect</a>.\n\n";
     return HttpReply.of(307, "text/html; charset=utf-8", page.getBytes(StandardCharsets.US_ASCII))
         .with("Location", location);
+  }
+
+  private static boolean hasMalformedEscape(String path) {
+    try {
+      var _ = QueryStringDecoder.decodeComponent(path);
+      return false;
+    } catch (IllegalArgumentException malformed) {
+      return true;
+    }
   }
 
   private static String clean(String path) {

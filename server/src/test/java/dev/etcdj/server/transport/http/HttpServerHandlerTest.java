@@ -174,6 +174,13 @@ final class HttpServerHandlerTest {
         List.of("200"), statuses(exchange("GET /slow HTTP/1.1\r\n" + HOST + "\r\n", true)));
   }
 
+  @ParameterizedTest
+  @CsvSource({"/v3/%zz", "/v3/kv%", "/version%4", "//%"})
+  void aMalformedEscapeInThePathGetsStatus400(String path) throws IOException {
+    assertEquals(
+        List.of("400"), statuses(exchange("GET " + path + " HTTP/1.1\r\n" + HOST + "\r\n")));
+  }
+
   @Test
   void headersBeyondTheLimitGetStatus431() throws IOException {
     String cookie = "Cookie: " + "x".repeat(66_000) + "\r\n";
