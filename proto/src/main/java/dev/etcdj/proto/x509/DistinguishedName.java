@@ -74,8 +74,14 @@ final class DistinguishedName {
     }
   }
 
+  /// Returns the empty name if the JDK cannot read one that Go accepts, such as one with bytes
+  /// behind an attribute's value. No verdict and no user depends on the principal.
   X500Principal principal() {
-    return new X500Principal(encoded);
+    try {
+      return new X500Principal(encoded);
+    } catch (IllegalArgumentException unreadable) {
+      return new X500Principal("");
+    }
   }
 
   @Override

@@ -54,7 +54,7 @@ public final class V2Requests {
     }
     Matcher attributes = ATTRIBUTES.matcher(path);
     if (method.equals("PUT") && attributes.matches()) {
-      Member member = MemberJson.decode(value.getBytes(StandardCharsets.UTF_8));
+      Member member = member(value);
       return new Command.MemberAttributes(
           ClusterMemberAttrSetRequest.newBuilder()
               .setMemberID(Long.parseUnsignedLong(attributes.group(1), 16))
@@ -66,6 +66,14 @@ public final class V2Requests {
     }
     throw new InvariantViolation(
         "cannot execute a %s request of etcd's v2 API, which is not supported".formatted(method));
+  }
+
+  private static Member member(String json) throws IOException {
+    try {
+      return MemberJson.decode(json.getBytes(StandardCharsets.UTF_8));
+    } catch (IllegalArgumentException malformed) {
+      throw new IOException(malformed.getMessage(), malformed);
+    }
   }
 
   private static String text(UnknownFieldSet fields, int number) {

@@ -73,7 +73,7 @@ final class MsgAppDecoder extends ByteToMessageDecoder {
     }
     long length = in.getLong(in.readerIndex());
     // Empty entries still take memory here, so each counts for a little more than its bytes.
-    if (length < 0 || runBytes + length + 32 > MessageDecoder.MAX_MESSAGE_BYTES) {
+    if (length < 0 || length > MessageDecoder.MAX_MESSAGE_BYTES - runBytes - 32) {
       throw new CorruptedFrameException(
           "run of entries longer than " + MessageDecoder.MAX_MESSAGE_BYTES + " bytes");
     }

@@ -111,12 +111,13 @@ class StreamFormatTest {
     EmbeddedChannel negative = new EmbeddedChannel(new MessageDecoder());
     assertThrows(
         DecoderException.class, () -> negative.writeInbound(Unpooled.buffer().writeLong(-1)));
-    EmbeddedChannel longRun = new EmbeddedChannel(new MsgAppDecoder(2, 1));
-    assertThrows(
-        DecoderException.class,
-        () ->
-            longRun.writeInbound(
-                Unpooled.buffer().writeByte(1).writeLong(2).writeLong(513L << 20)));
+    for (long length : new long[] {513L << 20, Long.MAX_VALUE}) {
+      EmbeddedChannel longRun = new EmbeddedChannel(new MsgAppDecoder(2, 1));
+      assertThrows(
+          DecoderException.class,
+          () ->
+              longRun.writeInbound(Unpooled.buffer().writeByte(1).writeLong(2).writeLong(length)));
+    }
     // As long as is allowed is only waited for.
     EmbeddedChannel longest = new EmbeddedChannel(new MessageDecoder());
     longest.writeInbound(Unpooled.buffer().writeLong(512L << 20));
