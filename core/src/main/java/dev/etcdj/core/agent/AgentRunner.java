@@ -12,8 +12,7 @@ import java.util.function.Consumer;
 /// threads that ran the agent before.
 public final class AgentRunner implements AutoCloseable {
   /// Applying a transaction recurses as deeply as the transaction nests. Only the pages that are
-  // used
-  /// take memory.
+  /// used take memory.
   public static final long STACK_BYTES = 16 << 20;
 
   /// The agent's own thread is running the agent, or is about to check for work.

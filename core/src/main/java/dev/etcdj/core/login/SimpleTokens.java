@@ -29,7 +29,7 @@ public final class SimpleTokens implements TokenProvider, AuthListener {
   private final Map<String, Session> sessions = new ConcurrentHashMap<>();
 
   /// Has an entry for each user who has logged in since the last logout. Only the apply loop uses
-  // it.
+  /// it.
   private final Map<String, Logins> logins = new HashMap<>();
 
   /// What the sessions of one user share, so that a logout need not search for them.
@@ -114,8 +114,7 @@ public final class SimpleTokens implements TokenProvider, AuthListener {
   }
 
   /// Removes the tokens that are revoked, or were idle for longer than the TTL (AUTH-57). The code
-  // that creates
-  /// this object must call this method every [#SWEEP_NANOS].
+  /// that creates this object must call this method every [#SWEEP_NANOS].
   public void sweep() {
     long now = nanoClock.getAsLong();
     sessions

@@ -49,8 +49,7 @@ import org.slf4j.LoggerFactory;
 ///
 /// Method: the real state machine on the test's thread, with n and with 10 n of each. The test
 /// compares the bytes that each phase allocates, which bound its memory and show each repeated
-// copy.
-/// It also prints each phase's CPU time, but does not judge it. `-Dgrowth.n=` sets n.
+/// copy. It also prints each phase's CPU time, but does not judge it. `-Dgrowth.n=` sets n.
 class GrowthTest {
   private static final int N = Integer.getInteger("growth.n", 500);
 

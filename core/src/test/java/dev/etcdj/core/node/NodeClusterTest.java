@@ -63,7 +63,7 @@ class NodeClusterTest {
   }
 
   /// The bytes stand for any that two parsers read differently, such as a tag with more than 32
-  // bits.
+  /// bits.
   @Test
   void everyMemberAppliesWhatTheProposerHasParsed() {
     var parsed = PutRequest.newBuilder().setKey(KEY).setValue(VALUE).build();

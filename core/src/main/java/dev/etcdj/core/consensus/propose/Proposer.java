@@ -73,7 +73,7 @@ public final class Proposer {
   /// Proposes a client's request.
   ///
   /// @param command the command that `body` decodes to, or null to decode it when the entry is
-  // applied
+  ///     applied
   /// @param field the request's field number in `InternalRaftRequest`
   /// @param principal the caller, whose permissions are checked when the entry is applied
   public Proposal propose(

@@ -206,8 +206,8 @@ public final class AuthState {
   }
 
   /// Checks one key of the lease in each granted interval, and skips the other keys of that
-  // interval.
-  /// Each put on a lease and each keepalive gets this check, so it must not visit all keys.
+  /// interval. Each put on a lease and each keepalive gets this check, so it must not visit all
+  /// keys.
   private @Nullable RpcError checkLease(
       AuthInfo principal, long lease, LeaseKeys leases, boolean write) {
     if (checkRoot(principal) == null) {

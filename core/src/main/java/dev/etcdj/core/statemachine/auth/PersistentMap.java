@@ -10,10 +10,8 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /// An immutable map that is sorted by the UTF-8 bytes of its keys. A change returns a new map,
-// which
-/// shares all but O(log n) nodes with the old one. It is a weight-balanced tree, with the
-// parameters
-/// (3, 2) of Hirai and Yamamoto.
+/// which shares all but O(log n) nodes with the old one. It is a weight-balanced tree, with the
+/// parameters (3, 2) of Hirai and Yamamoto.
 final class PersistentMap<V> extends AbstractMap<String, V> {
   private record Node<V>(
       String key, V value, @Nullable Node<V> left, @Nullable Node<V> right, int size) {
