@@ -207,6 +207,15 @@ public final class RunningMember implements AutoCloseable {
         .addKeyValue("listen-peer-urls", Urls.texts(config.peers().urls()))
         .addKeyValue("listen-client-urls", Urls.texts(config.clients().urls()))
         .log("starting an etcd server");
+    int configured = config.limits().maxRequestBytes();
+    int effective = context.memory().sizeLimits().maxRequestBytes(configured);
+    if (effective < configured) {
+      LOG.atWarn()
+          .addKeyValue("max-request-bytes", configured)
+          .addKeyValue("effective-bytes", effective)
+          .log(
+              "the heap limits requests to less than --max-request-bytes; raise --memory-limit to allow more");
+    }
   }
 
   /// Starts the client ports' servers on a new thread, because the caller is the apply loop.

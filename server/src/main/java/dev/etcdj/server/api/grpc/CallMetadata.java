@@ -3,7 +3,6 @@ package dev.etcdj.server.api.grpc;
 import dev.etcdj.core.pipeline.Caller;
 import dev.etcdj.server.admission.ConnectionCalls;
 import dev.etcdj.server.transport.call.ConnectionAttributes;
-import dev.etcdj.server.transport.grpcnetty.KeptHeaders;
 import dev.etcdj.server.transport.grpcnetty.RawMetadata;
 import io.grpc.Grpc;
 import io.grpc.Metadata;
@@ -38,7 +37,7 @@ final class CallMetadata {
     return metadata.get(API_VERSION);
   }
 
-  /// The heap of the only values that may be long; see [KeptHeaders].
+  /// The heap of the only values that may be long; see `KeptHeaders`.
   static int tokenBytes(Metadata metadata) {
     byte[] token = metadata.get(TOKEN);
     byte[] authorization = metadata.get(AUTHORIZATION);

@@ -150,7 +150,7 @@ final class MemberFlags {
               "max-request-bytes",
               INT_BYTES,
               "1572864",
-              "Maximum size of a client request, in bytes.",
+              "Maximum size of a client request, in bytes; at most a 24th of the heap has effect.",
               (all, v) -> all.limits(c -> c.maxRequestBytes(v))),
           Setting.of(
               "memory-limit",
