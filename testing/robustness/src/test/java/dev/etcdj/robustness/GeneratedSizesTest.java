@@ -318,7 +318,7 @@ class GeneratedSizesTest {
   private void usersUntilRefused() throws Exception {
     String error = "";
     for (int i = 0; i < 1_000 && error.isEmpty(); i++) {
-      Message add = AuthRoleAddRequest.newBuilder().setName(i + "r".repeat(100_000)).build();
+      Message add = AuthRoleAddRequest.newBuilder().setName(i + "r".repeat(30_000)).build();
       error = client.call(Kind.GRPC, rpc("RoleAdd"), add, 0).error();
     }
     assertTrue(error.contains("limit \"metadata\""), error);

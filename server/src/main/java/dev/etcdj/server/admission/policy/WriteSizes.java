@@ -32,6 +32,10 @@ final class WriteSizes {
   /// The objects around one user, role, permission or alarm.
   private static final int ITEM_BYTES = 200;
 
+  /// The name of a user or a role is a key in etcd's snapshot format, and bbolt takes no longer
+  // one.
+  private static final int MAX_NAME_BYTES = 32_768;
+
   private final ReplicatedState state;
   private final Admission admission;
   private final SizeLimits limits;
@@ -51,7 +55,23 @@ final class WriteSizes {
     } else if (request instanceof DeleteRangeRequest delete) {
       checkRevision(heapBytes(delete, revisionLimit()));
     } else if (addsMetadata(request)) {
+      checkName(request);
       checkMetadata(request);
+    }
+  }
+
+  private static void checkName(MessageLite request) {
+    int bytes =
+        switch (request) {
+          case AuthUserAddRequest user -> user.getNameBytes().size();
+          case AuthRoleAddRequest role -> role.getNameBytes().size();
+          default -> 0;
+        };
+    if (bytes > MAX_NAME_BYTES) {
+      throw RefusalReason.sizeLimitExceeded(
+          "etcdserver: the name exceeds the member's limit \"name\" of "
+              + MAX_NAME_BYTES
+              + " bytes");
     }
   }
 

@@ -18,15 +18,21 @@ import dev.etcdj.proto.etcdserverpb.AuthenticateRequest;
 import dev.etcdj.proto.etcdserverpb.KVGrpc;
 import dev.etcdj.proto.etcdserverpb.LeaseGrantRequest;
 import dev.etcdj.proto.etcdserverpb.LeaseGrpc;
+import dev.etcdj.proto.etcdserverpb.MaintenanceGrpc;
 import dev.etcdj.proto.etcdserverpb.PutRequest;
 import dev.etcdj.proto.etcdserverpb.RangeRequest;
+import dev.etcdj.proto.etcdserverpb.SnapshotRequest;
+import dev.etcdj.proto.etcdserverpb.SnapshotResponse;
 import dev.etcdj.proto.status.RpcError;
 import dev.etcdj.server.integration.TestMember;
 import io.grpc.Metadata;
+import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.MetadataUtils;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 
 /// Guarantees that users work over the wire and across members. Source: auth.md. What every request
@@ -119,6 +125,34 @@ class AuthServiceTest {
           0, KVGrpc.newBlockingStub(members.get(2).channel()).range(range("b")).getCount());
     } finally {
       members.forEach(TestMember::close);
+    }
+  }
+
+  /// A name is a key of bbolt in a snapshot, so one that is too long would fail every snapshot.
+  @Test
+  void refusesANameThatNoSnapshotCanHold() throws Exception {
+    try (TestMember member = TestMember.alone()) {
+      AuthGrpc.AuthBlockingStub auth = AuthGrpc.newBlockingStub(member.channel());
+      List<Consumer<String>> adders =
+          List.of(
+              name -> {
+                var _ = auth.roleAdd(AuthRoleAddRequest.newBuilder().setName(name).build());
+              },
+              name -> {
+                var _ = auth.userAdd(AuthUserAddRequest.newBuilder().setName(name).build());
+              });
+      String longest = "n".repeat(32_768);
+      for (Consumer<String> add : adders) {
+        add.accept(longest);
+        var refusal = assertThrows(StatusRuntimeException.class, () -> add.accept(longest + "n"));
+        assertEquals(Status.Code.RESOURCE_EXHAUSTED, refusal.getStatus().getCode());
+      }
+      List<SnapshotResponse> chunks = new ArrayList<>();
+      MaintenanceGrpc.newBlockingStub(member.channel())
+          .withDeadlineAfter(1, TimeUnit.MINUTES)
+          .snapshot(SnapshotRequest.getDefaultInstance())
+          .forEachRemaining(chunks::add);
+      assertEquals(0, chunks.getLast().getRemainingBytes());
     }
   }
 
