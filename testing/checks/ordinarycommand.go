@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -13,6 +14,7 @@ import (
 	"time"
 
 	"dev.etcdj/testing/checks/ordinary"
+	"dev.etcdj/testing/checks/ordinary/limits"
 	"dev.etcdj/testing/launch"
 	"dev.etcdj/testing/verdict"
 )
@@ -43,11 +45,16 @@ func ordinaryCommand(shared *options, args []string) error {
 	kind := flags.String("kind", "", help)
 	seeds := flags.String("seeds", fmt.Sprint("1-", ordinary.FullSeeds), "seeds and ranges of seeds, e.g. 3,11-20")
 	shapes := flags.Bool("shapes", false, "run no seed, and compare how streams are cut into frames, chunks and responses")
+	form := flags.String("limits", "", "run no seed, and take each RPC to each limit; the `form` is short or long")
+	only := flags.String("only", "", "with --limits, run only the checks whose names match this `regexp`")
 	list := flags.Bool("list", false, "print the work of each seed, and run nothing")
 	flags.BoolVar(&o.tight, "tight", false, fmt.Sprintf("limit etcd-j to etcd's peak plus %d MiB (default: twice the peak, and at least %d MiB)", tightMarginMiB, ordinaryLimitMiB))
 	flags.BoolVar(&o.steps, "steps", false, "print the time of each step")
 	if err := o.parse(args); err != nil {
 		return err
+	}
+	if *form != "" {
+		return o.checkLimits(*form, *only)
 	}
 	works, err := drawWorks(*seeds, *kind)
 	if err != nil {
@@ -81,6 +88,23 @@ func ordinaryCommand(shared *options, args []string) error {
 			fmt.Fprintln(os.Stderr, "  failed:", check.Problem)
 		}
 		checks = append(checks, check)
+	}
+	return verdict.Conclude(checks)
+}
+
+// checkLimits needs no etcd, because the manual says what must be served.
+func (o *ordinaryOptions) checkLimits(form, only string) error {
+	if form != "short" && form != "long" {
+		return fmt.Errorf("--limits: %q is neither short nor long", form)
+	}
+	names, err := regexp.Compile(only)
+	if err != nil {
+		return fmt.Errorf("--only: %w", err)
+	}
+	checks, err := limits.Run(limits.Options{Root: root, Server: o.server, Utl: filepath.Join(filepath.Dir(o.server.Command[0]), "etcdutl-j"),
+		Dir: o.dataDir(), BasePort: o.basePort, Keep: o.keep, Long: form == "long", Only: names})
+	if err != nil {
+		checks = append(checks, verdict.Check{Name: "the run", Problem: err.Error()})
 	}
 	return verdict.Conclude(checks)
 }

@@ -1,6 +1,7 @@
 package launch
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -33,6 +34,8 @@ type Side struct {
 	LogsCollector bool
 	// PortOffset is added to the first port, for sides that run at the same time.
 	PortOffset int
+	// StartLimit is how long a new cluster may take to become healthy; 0 for a minute.
+	StartLimit time.Duration
 }
 
 // Cluster is a running cluster of one side, with fresh data of its own.
@@ -81,7 +84,7 @@ func StartCluster(side Side, members, basePort int, dir string) (*Cluster, error
 			return nil, err
 		}
 	}
-	if err := c.AwaitReady(time.Minute); err != nil {
+	if err := c.AwaitReady(cmp.Or(side.StartLimit, time.Minute)); err != nil {
 		c.Stop()
 		return nil, err
 	}
