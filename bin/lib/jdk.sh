@@ -289,20 +289,6 @@ take_jvm_environment() {
   done
 }
 
-# user_sets PATTERN: whether the user's options match it, including those in the files that they name.
-user_sets() {
-  local word file text=$user_options
-  for word in $user_options; do
-    case $word in
-      @*) file=${word#@} ;;
-      -XX:VMOptionsFile=* | -XX:Flags=*) file=${word#*=} ;;
-      *) continue ;;
-    esac
-    if [ -f "$file" ] && [ -r "$file" ]; then text+=" $(sed 's/#.*//' <"$file")"; fi
-  done
-  [[ $text =~ $1 ]]
-}
-
 # use_utf8_locale: exports an LC_ALL whose charset is UTF-8, where the system has such a locale. The JVM
 # decodes arguments, variables and file names with the charset of its locale, and no option changes that.
 # The caller's own locale is not enough: one LC_* variable that names a missing locale makes it ASCII.

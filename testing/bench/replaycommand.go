@@ -44,7 +44,6 @@ func (e *replayExtras) addFlags(flags *flag.FlagSet) {
 	flags.StringVar(&e.restartsSection, "restarts-section", "restarts", "`name` of the page's section for --restart-member and --kill")
 	flags.IntVar(&e.repeats, "repeats", 0, "`rounds` of --restart, --behind, --capacity, --restart-member and --kill (default: --rounds, and at most 3)")
 	flags.Float64Var(&e.window, "window", 0, "`seconds` measured in a turn of --restart, --behind, --restart-member or --kill (default: --seconds, and at least 30)")
-	flags.Bool("one-cluster", true, "deprecated, and has no effect: a side plays all its rounds on one cluster")
 	flags.Float64Var(&e.step, "step", 5, "`seconds` measured in each step of --capacity")
 	flags.IntVar(&e.warmupNodes, "warmup-nodes", 0, "the warm-up has the rates of this many `nodes`, which may overload the members (default: as --nodes)")
 	flags.Float64Var(&e.etcdWarmup, "etcd-warmup", 0, "`seconds` of warm-up for etcd, which has no compiler to wait for (default: as --warmup)")

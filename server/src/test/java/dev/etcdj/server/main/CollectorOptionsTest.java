@@ -63,14 +63,8 @@ class CollectorOptionsTest {
             .collect(Collectors.joining(" ")));
   }
 
-  /// An earlier release has accepted each of these.
   @ParameterizedTest
   @CsvSource({
-    "-XX:G1NewSizePercent=20, 8GiB, G1NewSizePercent += 20",
-    "-XX:G1NewSizePercent=60, 1GiB, G1NewSizePercent += 60",
-    "@FILE, 8GiB, G1NewSizePercent += 30",
-    "-XX:VMOptionsFile=FILE, 8GiB, G1NewSizePercent += 30",
-    "-XX:GCPauseIntervalMillis=20, 8GiB, GCPauseIntervalMillis += 20",
     "-XX:MinHeapFreeRatio=30, 8GiB, MinHeapFreeRatio += 30",
     "-XX:MinHeapFreeRatio=40, 8GiB, InitiatingHeapOccupancyPercent += 45",
     "-XX:MaxHeapFreeRatio=20, 8GiB, MaxHeapFreeRatio += 20",
@@ -81,8 +75,7 @@ class CollectorOptionsTest {
   })
   void theJvmAcceptsAnOperatorsOptionBesideOurs(String options, String limit, String result)
       throws Exception {
-    Path file = Files.writeString(root.resolve("options"), "-XX:G1NewSizePercent=30\n");
-    String printed = finalFlags(options.replace("FILE", file.toString()), limit);
+    String printed = finalFlags(options, limit);
     assertTrue(Pattern.compile(" " + result + " ").matcher(printed).find(), printed);
   }
 
