@@ -6,13 +6,12 @@ import dev.etcdj.client.blocking.BlockingClient;
 import dev.etcdj.client.cluster.Cluster;
 import dev.etcdj.client.concurrency.LeaseSession;
 import dev.etcdj.client.concurrency.Stm;
+import dev.etcdj.client.internal.Calls;
+import dev.etcdj.client.internal.Transport;
 import dev.etcdj.client.kv.Kv;
-import dev.etcdj.client.lease.KeepAlives;
 import dev.etcdj.client.lease.Lease;
 import dev.etcdj.client.maintenance.Maintenance;
 import dev.etcdj.client.transport.CallSettings;
-import dev.etcdj.client.transport.Calls;
-import dev.etcdj.client.transport.Transport;
 import dev.etcdj.client.transport.UserPassword;
 import dev.etcdj.client.watch.Watch;
 import java.time.Duration;
@@ -32,17 +31,17 @@ import java.util.concurrent.TimeUnit;
 /// ```
 ///
 /// Thread: safe; one client serves a whole program.
-@SuppressWarnings("deprecation") // the transport is deprecated only for applications
 public final class Client implements AutoCloseable {
   private final Transport transport;
   private final Calls calls;
 
-  private final KeepAlives keepAlives;
+  /// All views of a client renew their leases over its one stream.
+  private final Lease leases;
 
-  private Client(Transport transport, Calls calls, KeepAlives keepAlives) {
+  private Client(Transport transport, Calls calls, Lease leases) {
     this.transport = transport;
     this.calls = calls;
-    this.keepAlives = keepAlives;
+    this.leases = leases;
   }
 
   /// Opens a client.
@@ -59,14 +58,13 @@ public final class Client implements AutoCloseable {
                 config.limits(),
                 config.tls(),
                 config.tokens(),
-                config.observers(),
-                config.quickStart()));
+                config.observers()));
     UserPassword user = config.user();
     if (user != null) {
       transport = transport.as(user);
     }
     Calls calls = transport.calls(new CallSettings(config.callTimeout(), false));
-    Client client = new Client(transport, calls, new KeepAlives(calls));
+    Client client = new Client(transport, calls, new Lease(calls));
     Duration interval = config.followMembers();
     if (interval != null) {
       client.followMembers(interval);
@@ -84,14 +82,14 @@ public final class Client implements AutoCloseable {
   /// Returns a view with other settings. It shares this client's connections; closing either closes
   /// both.
   public Client with(CallSettings settings) {
-    return new Client(transport, calls.with(settings), keepAlives);
+    return new Client(transport, calls.with(settings), leases);
   }
 
   /// Returns a view that stores every key under `prefix` and sees no other keys. The prefix applies
   /// to keys, transactions, watches, the keys of leases, locks and elections. Revisions, lease IDs
   /// and permission ranges belong to the whole cluster. Closing either client closes both.
   public Client namespace(ByteString prefix) {
-    return new Client(transport, calls.through(new NamespaceInterceptor(prefix)), keepAlives);
+    return new Client(transport, calls.through(new NamespaceInterceptor(prefix)), leases);
   }
 
   /// Returns the same APIs with blocking methods.
@@ -121,7 +119,7 @@ public final class Client implements AutoCloseable {
 
   /// Returns the API for leases.
   public Lease lease() {
-    return new Lease(calls, keepAlives);
+    return leases.through(calls);
   }
 
   /// Opens a session for locks and elections, on a lease that is kept alive.

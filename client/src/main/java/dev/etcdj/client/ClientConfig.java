@@ -3,7 +3,6 @@ package dev.etcdj.client;
 import static java.util.Objects.requireNonNull;
 
 import dev.etcdj.client.transport.CallObserver;
-import dev.etcdj.client.transport.Limits;
 import dev.etcdj.client.transport.MessageLimits;
 import dev.etcdj.client.transport.Pings;
 import dev.etcdj.client.transport.TlsOptions;
@@ -37,7 +36,6 @@ import org.jspecify.annotations.Nullable;
 /// @param tokens the source of auth tokens; used only if `user` is null
 /// @param user the credentials to log in with; null if the client does not log in
 /// @param observers the hooks for metrics and traces
-/// @param quickStart has no effect
 /// @param followMembers the time between reads of the member list; null if it is not read
 public record ClientConfig(
     List<String> endpoints,
@@ -49,7 +47,6 @@ public record ClientConfig(
     TokenSource tokens,
     @Nullable UserPassword user,
     List<CallObserver> observers,
-    boolean quickStart,
     @Nullable Duration followMembers) {
 
   /// Creates a configuration from all settings. Prefer [#builder()], which has defaults.
@@ -64,57 +61,6 @@ public record ClientConfig(
     if (followMembers != null && !followMembers.isPositive()) {
       throw new IllegalArgumentException("followMembers must be positive: " + followMembers);
     }
-  }
-
-  /// Creates a configuration that does not follow the member list.
-  public ClientConfig(
-      List<String> endpoints,
-      Duration connectTimeout,
-      @Nullable Duration callTimeout,
-      Pings pings,
-      MessageLimits limits,
-      @Nullable TlsOptions tls,
-      TokenSource tokens,
-      @Nullable UserPassword user,
-      List<CallObserver> observers,
-      boolean quickStart) {
-    this(
-        endpoints,
-        connectTimeout,
-        callTimeout,
-        pings,
-        limits,
-        tls,
-        tokens,
-        user,
-        observers,
-        quickStart,
-        null);
-  }
-
-  /// Creates a configuration without a user or observers.
-  ///
-  /// @deprecated use [#builder()]
-  @Deprecated
-  public ClientConfig(
-      List<String> endpoints,
-      Duration connectTimeout,
-      @Nullable Duration callTimeout,
-      Pings pings,
-      Limits limits,
-      @Nullable TlsOptions tls,
-      TokenSource tokens) {
-    this(
-        endpoints,
-        connectTimeout,
-        callTimeout,
-        pings,
-        limits.toMessageLimits(),
-        tls,
-        tokens,
-        null,
-        List.of(),
-        false);
   }
 
   private static Stream<String> splitAtCommas(String list) {
@@ -175,14 +121,6 @@ public record ClientConfig(
     return toBuilder().limits(value).build();
   }
 
-  /// Returns a copy with other message size limits.
-  ///
-  /// @deprecated use [Builder#limits]
-  @Deprecated
-  public ClientConfig withLimits(Limits value) {
-    return withLimits(value.toMessageLimits());
-  }
-
   /// Returns a copy with other TLS options; see [Builder#tls].
   public ClientConfig withTls(@Nullable TlsOptions value) {
     return toBuilder().tls(value).build();
@@ -203,16 +141,6 @@ public record ClientConfig(
     return toBuilder().addObserver(value).build();
   }
 
-  /// Returns a copy with this value of `quickStart`.
-  ///
-  /// @deprecated The setting has no effect: all clients use the same transport.
-  @Deprecated
-  public ClientConfig withQuickStart(boolean value) {
-    Builder builder = toBuilder();
-    builder.quickStart = value;
-    return builder.build();
-  }
-
   /// Builds a [ClientConfig]. Changing a builder does not affect the configurations it has built.
   ///
   /// Thread: not safe.
@@ -226,7 +154,6 @@ public record ClientConfig(
     private TokenSource tokens = TokenSource.none();
     private @Nullable UserPassword user;
     private final List<CallObserver> observers = new ArrayList<>();
-    private boolean quickStart;
     private @Nullable Duration followMembers;
 
     private Builder() {}
@@ -241,7 +168,6 @@ public record ClientConfig(
       tokens = config.tokens;
       user = config.user;
       observers.addAll(config.observers);
-      quickStart = config.quickStart;
       followMembers = config.followMembers;
     }
 
@@ -345,7 +271,6 @@ public record ClientConfig(
           tokens,
           user,
           observers,
-          quickStart,
           followMembers);
     }
   }

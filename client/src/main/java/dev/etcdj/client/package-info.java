@@ -1,8 +1,8 @@
 /// The Java client: [Client] is the entry point, and [ClientConfig] holds its settings.
 ///
 /// Read in this order: `Client`, then the package of an API (`kv`, `watch`, `lease`, `cluster`,
-/// `maintenance`, `auth`, `concurrency`), then `transport`, which all of them use. `blocking`
-/// waits for their futures, and `telemetry` reports their calls.
+/// `maintenance`, `auth`, `concurrency`), then `transport` and `internal`, which all of them use.
+/// `blocking` waits for their futures, and `telemetry` reports their calls.
 ///
 /// | thread          | owns                            | receives          | may block on |
 /// |-----------------|---------------------------------|-------------------|--------------|

@@ -40,7 +40,7 @@ final class ClientConfigTest {
             TokenSource.none(),
             null,
             List.of(),
-            false);
+            null);
     assertEquals(defaults, ClientConfig.builder().endpoints("a:1", "b:2").build());
     assertEquals(defaults, ClientConfig.to(ENDPOINTS));
     assertEquals(
@@ -61,7 +61,7 @@ final class ClientConfigTest {
             TokenSource.none(),
             USER,
             List.of(FIRST, SECOND),
-            false);
+            null);
     assertEquals(
         expected,
         ClientConfig.builder()
@@ -93,7 +93,7 @@ final class ClientConfigTest {
   void toBuilderKeepsEverySetting() {
     ClientConfig config =
         new ClientConfig(
-            ENDPOINTS, CONNECT, null, PINGS, LIMITS, TLS, TOKENS, USER, List.of(FIRST), true, CALL);
+            ENDPOINTS, CONNECT, null, PINGS, LIMITS, TLS, TOKENS, USER, List.of(FIRST), CALL);
     assertEquals(config, config.toBuilder().build());
   }
 

@@ -4,8 +4,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.lang.module.ModuleDescriptor;
-import java.lang.reflect.Executable;
-import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -15,9 +13,9 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/// Guarantees about the exported packages: their public types do not mention Netty, only deprecated
-/// members mention deprecated types, and each class that a program uses has an example in its
-/// Javadoc.
+/// Guarantees about the exported packages: their public types do not mention Netty, only the
+/// members that the client's own packages call mention internal types, and each class that a
+/// program uses has an example in its Javadoc.
 class PublicApiTest {
   private static final Path CLASSES = Path.of("target/classes");
 
@@ -65,28 +63,16 @@ class PublicApiTest {
     }
   }
 
-  private static boolean isDeprecated(Class<?> type) {
-    return type.isAnnotationPresent(Deprecated.class)
-        || (type.isMemberClass() && isDeprecated(type.getDeclaringClass()));
-  }
-
-  private static boolean mentionsDeprecatedType(Executable member) {
-    return Stream.of(member.getParameterTypes()).anyMatch(PublicApiTest::isDeprecated)
-        || (member instanceof Method method && isDeprecated(method.getReturnType()));
-  }
-
+  /// The constructors of the APIs take internal types too. Javadoc hides all of these.
   @Test
-  void onlyDeprecatedMembersMentionDeprecatedTypes() throws Exception {
+  void onlyTwoMethodsMentionInternalTypes() throws Exception {
     assertEquals(
-        List.of(),
+        List.of("Kv.ownDeletions", "Lease.through"),
         publicTypes().stream()
-            .filter(type -> !isDeprecated(type))
-            .flatMap(
-                type ->
-                    Stream.<Executable>concat(
-                        Stream.of(type.getConstructors()), Stream.of(type.getMethods())))
-            .filter(member -> !member.isAnnotationPresent(Deprecated.class))
-            .filter(PublicApiTest::mentionsDeprecatedType)
+            .flatMap(type -> Stream.of(type.getMethods()))
+            .filter(method -> method.toGenericString().contains(".client.internal."))
+            .map(method -> method.getDeclaringClass().getSimpleName() + "." + method.getName())
+            .sorted()
             .toList());
   }
 
@@ -94,7 +80,7 @@ class PublicApiTest {
   void everyClassAndRequestHasAnExample() throws Exception {
     for (Class<?> type : publicTypes()) {
       boolean data = type.isRecord() || type.isEnum() || type.isSealed() || type.isMemberClass();
-      if ((!data || type.getName().endsWith("Request")) && !isDeprecated(type)) {
+      if (!data || type.getName().endsWith("Request")) {
         Path source = Path.of("src/main/java", type.getName().replace('.', '/') + ".java");
         assertTrue(Files.readString(source).contains("/// ```java"), type.getName());
       }

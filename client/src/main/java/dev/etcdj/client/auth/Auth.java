@@ -1,11 +1,11 @@
 package dev.etcdj.client.auth;
 
 import com.google.protobuf.MessageLite;
+import dev.etcdj.client.internal.Calls;
+import dev.etcdj.client.internal.Retry;
 import dev.etcdj.client.kv.KeyRange;
 import dev.etcdj.client.transport.CallSettings;
-import dev.etcdj.client.transport.Calls;
 import dev.etcdj.client.transport.ResponseHeader;
-import dev.etcdj.client.transport.Retry;
 import dev.etcdj.proto.authpb.UserAddOptions;
 import dev.etcdj.proto.etcdserverpb.AuthDisableRequest;
 import dev.etcdj.proto.etcdserverpb.AuthDisableResponse;
@@ -50,14 +50,12 @@ import java.util.function.Function;
 /// ```
 ///
 /// Thread: safe.
-@SuppressWarnings("deprecation") // the transport is deprecated only for applications
 public final class Auth {
   private final Calls calls;
 
-  /// Creates the API on `calls`.
+  /// Creates the API for `Client.auth`.
   ///
-  /// @deprecated use `Client.auth`
-  @Deprecated
+  /// @hidden
   public Auth(Calls calls) {
     this.calls = calls.needingLeader();
   }

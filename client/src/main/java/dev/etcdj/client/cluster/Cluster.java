@@ -1,9 +1,9 @@
 package dev.etcdj.client.cluster;
 
+import dev.etcdj.client.internal.Calls;
+import dev.etcdj.client.internal.Retry;
 import dev.etcdj.client.transport.CallSettings;
-import dev.etcdj.client.transport.Calls;
 import dev.etcdj.client.transport.ResponseHeader;
-import dev.etcdj.client.transport.Retry;
 import dev.etcdj.proto.etcdserverpb.ClusterGrpc;
 import dev.etcdj.proto.etcdserverpb.Member;
 import dev.etcdj.proto.etcdserverpb.MemberAddRequest;
@@ -21,14 +21,12 @@ import java.util.concurrent.CompletableFuture;
 /// ```
 ///
 /// Thread: safe.
-@SuppressWarnings("deprecation") // the transport is deprecated only for applications
 public final class Cluster {
   private final Calls calls;
 
-  /// Creates the API on `calls`.
+  /// Creates the API for `Client.cluster`.
   ///
-  /// @deprecated use `Client.cluster`
-  @Deprecated
+  /// @hidden
   public Cluster(Calls calls) {
     this.calls = calls;
   }

@@ -2,7 +2,7 @@ package dev.etcdj.client.concurrency;
 
 import com.google.protobuf.ByteString;
 import dev.etcdj.client.eventloop.SharedEventLoops;
-import dev.etcdj.client.transport.Errors;
+import dev.etcdj.client.internal.Errors;
 import dev.etcdj.client.transport.Futures;
 import dev.etcdj.client.transport.ResponseHeader;
 import dev.etcdj.proto.status.EtcdException;
@@ -28,7 +28,6 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Thread: `lock`, which all entries of the session share, guards all fields. Requests start and
 /// futures complete outside it.
-@SuppressWarnings("deprecation") // the transport is deprecated only for applications
 final class ContestEntry {
   /// Beyond this many, a call fails with RESOURCE_EXHAUSTED, unless it ends an acquisition.
   private static final int MAX_QUEUED_WRITES = 10_000;

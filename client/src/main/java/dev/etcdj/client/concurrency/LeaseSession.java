@@ -2,11 +2,11 @@ package dev.etcdj.client.concurrency;
 
 import com.google.protobuf.ByteString;
 import dev.etcdj.client.eventloop.SharedEventLoops;
+import dev.etcdj.client.internal.Abandonable;
+import dev.etcdj.client.internal.Errors;
 import dev.etcdj.client.kv.Kv;
 import dev.etcdj.client.lease.KeepAlive;
-import dev.etcdj.client.lease.KeepAlives;
 import dev.etcdj.client.lease.Lease;
-import dev.etcdj.client.transport.Errors;
 import dev.etcdj.client.transport.Futures;
 import dev.etcdj.client.transport.UnknownOutcomeException;
 import dev.etcdj.client.watch.Watch;
@@ -36,7 +36,6 @@ import java.util.function.Supplier;
 /// ```
 ///
 /// Thread: safe.
-@SuppressWarnings("deprecation") // the transport is deprecated only for applications
 public final class LeaseSession implements AutoCloseable {
   private static final int MAX_WRITE_ATTEMPTS = 4;
   private static final long MIN_POLL_SECONDS = 1;
@@ -220,7 +219,7 @@ public final class LeaseSession implements AutoCloseable {
             found -> {
               if (found) {
                 deleteRevivedKeys(); // No renewal will do it.
-                KeepAlives.abandon(keepAlive);
+                ((Abandonable) keepAlive).abandon();
               } else {
                 scheduleHeldKeyCheck();
               }

@@ -1,12 +1,12 @@
 package dev.etcdj.client.concurrency;
 
 import dev.etcdj.client.eventloop.SharedEventLoops;
+import dev.etcdj.client.internal.Errors;
 import dev.etcdj.client.kv.GetRequest;
 import dev.etcdj.client.kv.GetResponse;
 import dev.etcdj.client.kv.KeyRange;
 import dev.etcdj.client.kv.KeyValue;
 import dev.etcdj.client.kv.TxnRequest;
-import dev.etcdj.client.transport.Errors;
 import dev.etcdj.client.transport.ResponseHeader;
 import dev.etcdj.client.watch.Event;
 import dev.etcdj.client.watch.WatchRequest;
@@ -29,7 +29,6 @@ import org.jspecify.annotations.Nullable;
 /// its predecessor, because a watch on a stalled member stays silent.
 ///
 /// Thread: safe.
-@SuppressWarnings("deprecation") // the transport is deprecated only for applications
 final class QueueWait {
   private static final long RETRY_MILLIS = 250;
 

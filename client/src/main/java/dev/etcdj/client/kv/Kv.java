@@ -1,12 +1,12 @@
 package dev.etcdj.client.kv;
 
 import com.google.protobuf.ByteString;
+import dev.etcdj.client.internal.Calls;
+import dev.etcdj.client.internal.Errors;
+import dev.etcdj.client.internal.OwnDeletions;
+import dev.etcdj.client.internal.Retry;
 import dev.etcdj.client.transport.CallSettings;
-import dev.etcdj.client.transport.Calls;
-import dev.etcdj.client.transport.Errors;
-import dev.etcdj.client.transport.OwnDeletions;
 import dev.etcdj.client.transport.ResponseHeader;
-import dev.etcdj.client.transport.Retry;
 import dev.etcdj.client.transport.UnknownOutcomeException;
 import dev.etcdj.proto.etcdserverpb.CompactionRequest;
 import dev.etcdj.proto.etcdserverpb.KVGrpc;
@@ -27,14 +27,12 @@ import java.util.function.Supplier;
 /// ```
 ///
 /// Thread: safe.
-@SuppressWarnings("deprecation") // the transport is deprecated only for applications
 public final class Kv {
   private final Calls calls;
 
-  /// Creates the API on `calls`.
+  /// Creates the API for `Client.kv`.
   ///
-  /// @deprecated use `Client.kv`
-  @Deprecated
+  /// @hidden
   public Kv(Calls calls) {
     this.calls = calls;
   }
@@ -144,8 +142,7 @@ public final class Kv {
 
   /// Returns the counters that all APIs of this client share.
   ///
-  /// @deprecated internal to the client
-  @Deprecated
+  /// @hidden
   public OwnDeletions ownDeletions() {
     return calls.transport().ownDeletions();
   }

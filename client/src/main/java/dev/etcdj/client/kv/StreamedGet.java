@@ -1,7 +1,7 @@
 package dev.etcdj.client.kv;
 
-import dev.etcdj.client.transport.Calls;
-import dev.etcdj.client.transport.Errors;
+import dev.etcdj.client.internal.Calls;
+import dev.etcdj.client.internal.Errors;
 import dev.etcdj.client.transport.ResponseHeader;
 import dev.etcdj.proto.etcdserverpb.KVGrpc;
 import dev.etcdj.proto.etcdserverpb.RangeRequest;
@@ -16,7 +16,6 @@ import java.util.concurrent.CompletableFuture;
 
 /// Puts the pieces of a RangeStream together: pairs follow one another; header, `more` and `count`
 /// are those of the piece that has them, the last one.
-@SuppressWarnings("deprecation") // the transport is deprecated only for applications
 final class StreamedGet extends ClientCall.Listener<RangeStreamResponse> {
   private final ClientCall<RangeRequest, RangeStreamResponse> call;
   private final CompletableFuture<GetResponse> future = new CompletableFuture<>();

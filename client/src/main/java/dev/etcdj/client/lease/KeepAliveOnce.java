@@ -1,7 +1,7 @@
 package dev.etcdj.client.lease;
 
-import dev.etcdj.client.transport.Calls;
-import dev.etcdj.client.transport.Errors;
+import dev.etcdj.client.internal.Calls;
+import dev.etcdj.client.internal.Errors;
 import dev.etcdj.proto.etcdserverpb.LeaseGrpc;
 import dev.etcdj.proto.etcdserverpb.LeaseKeepAliveRequest;
 import dev.etcdj.proto.status.RpcError;
@@ -11,7 +11,6 @@ import io.grpc.Status;
 import java.util.concurrent.CompletableFuture;
 
 /// One renewal on a stream of its own.
-@SuppressWarnings("deprecation") // the transport is deprecated only for applications
 final class KeepAliveOnce
     extends ClientCall.Listener<dev.etcdj.proto.etcdserverpb.LeaseKeepAliveResponse> {
   private final CompletableFuture<LeaseKeepAliveResponse> future = new CompletableFuture<>();

@@ -1,7 +1,8 @@
 package dev.etcdj.client.lease;
 
-import dev.etcdj.client.transport.Calls;
-import dev.etcdj.client.transport.Errors;
+import dev.etcdj.client.internal.Abandonable;
+import dev.etcdj.client.internal.Calls;
+import dev.etcdj.client.internal.Errors;
 import dev.etcdj.proto.etcdserverpb.LeaseGrpc;
 import dev.etcdj.proto.etcdserverpb.LeaseKeepAliveRequest;
 import io.grpc.ClientCall;
@@ -28,10 +29,7 @@ import org.jspecify.annotations.Nullable;
 /// stream still count. A lease is reported as lost when no renewal succeeds for a whole TTL.
 ///
 /// Thread: all state belongs to one event loop; callers and streams hand over to it.
-///
-/// @deprecated internal to the client; use [Lease#keepAlive]
-@Deprecated
-public final class KeepAlives {
+final class KeepAlives {
   private static final long FIRST_REOPEN_MILLIS = 25;
   private static final long MAX_REOPEN_MILLIS = 250;
 
@@ -56,7 +54,7 @@ public final class KeepAlives {
   private boolean loggingIn;
 
   /// Creates the renewer. It opens its stream when the first lease is added.
-  public KeepAlives(Calls calls) {
+  KeepAlives(Calls calls) {
     this.calls = calls;
     this.loop = calls.transport().scheduler();
   }
@@ -81,11 +79,6 @@ public final class KeepAlives {
           }
         });
     return handle;
-  }
-
-  /// Stops the renewals of `alive`, which then ends with [KeepAlive.End#GONE].
-  public static void abandon(KeepAlive alive) {
-    ((Handle) alive).end(KeepAlive.End.GONE);
   }
 
   private void open() {
@@ -278,7 +271,7 @@ public final class KeepAlives {
   }
 
   /// One caller's interest in a lease.
-  private final class Handle implements KeepAlive {
+  private final class Handle implements KeepAlive, Abandonable {
     private final long id;
     private final Consumer<LeaseKeepAliveResponse> listener;
     private final SharedFuture<End> ended = new SharedFuture<>();
@@ -301,6 +294,11 @@ public final class KeepAlives {
     @Override
     public void close() {
       end(End.CLOSED);
+    }
+
+    @Override
+    public void abandon() {
+      end(End.GONE);
     }
 
     void end(End why) {

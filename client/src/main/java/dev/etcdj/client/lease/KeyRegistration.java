@@ -1,11 +1,11 @@
 package dev.etcdj.client.lease;
 
+import dev.etcdj.client.internal.Calls;
+import dev.etcdj.client.internal.Errors;
 import dev.etcdj.client.kv.Compare;
 import dev.etcdj.client.kv.Kv;
 import dev.etcdj.client.kv.PutRequest;
 import dev.etcdj.client.kv.TxnRequest;
-import dev.etcdj.client.transport.Calls;
-import dev.etcdj.client.transport.Errors;
 import dev.etcdj.client.transport.Futures;
 import dev.etcdj.proto.status.RpcError;
 import java.util.List;
@@ -28,7 +28,6 @@ import org.jspecify.annotations.Nullable;
 /// ```
 ///
 /// Thread: safe. The current lease belongs to one event loop.
-@SuppressWarnings("deprecation") // the transport is deprecated only for applications
 public final class KeyRegistration implements AutoCloseable {
   private static final long RETRY_MILLIS = 500;
 

@@ -1,12 +1,12 @@
 package dev.etcdj.client.lease;
 
 import com.google.protobuf.ByteString;
+import dev.etcdj.client.internal.Calls;
+import dev.etcdj.client.internal.Retry;
 import dev.etcdj.client.kv.PutRequest;
 import dev.etcdj.client.transport.CallSettings;
-import dev.etcdj.client.transport.Calls;
 import dev.etcdj.client.transport.Futures;
 import dev.etcdj.client.transport.ResponseHeader;
-import dev.etcdj.client.transport.Retry;
 import dev.etcdj.proto.etcdserverpb.LeaseGrantRequest;
 import dev.etcdj.proto.etcdserverpb.LeaseGrpc;
 import dev.etcdj.proto.etcdserverpb.LeaseLeasesRequest;
@@ -25,23 +25,32 @@ import java.util.function.Consumer;
 /// ```
 ///
 /// Thread: safe.
-@SuppressWarnings("deprecation") // the transport is deprecated only for applications
 public final class Lease {
   private final Calls calls;
   private final KeepAlives keepAlives;
 
-  /// Creates the API on `calls`.
+  /// Creates the API for `Client.lease`.
   ///
-  /// @deprecated use `Client.lease`
-  @Deprecated
-  public Lease(Calls calls, KeepAlives keepAlives) {
+  /// @hidden
+  public Lease(Calls calls) {
+    this(calls, new KeepAlives(calls));
+  }
+
+  private Lease(Calls calls, KeepAlives keepAlives) {
     this.calls = calls;
     this.keepAlives = keepAlives;
   }
 
   /// Returns a view of this API with other settings.
   public Lease with(CallSettings settings) {
-    return new Lease(calls.with(settings), keepAlives);
+    return through(calls.with(settings));
+  }
+
+  /// Returns a view that makes its calls with `other`, and shares the stream of renewals.
+  ///
+  /// @hidden
+  public Lease through(Calls other) {
+    return new Lease(other, keepAlives);
   }
 
   /// Grants a lease.

@@ -35,7 +35,6 @@ public record BackupStatusResponse(
     return state.equals("healthy");
   }
 
-  @SuppressWarnings("deprecation") // the factory is deprecated only for applications
   static BackupStatusResponse of(BackupResponse wire) {
     return new BackupStatusResponse(
         ResponseHeader.of(wire.getHeader()),

@@ -1,10 +1,10 @@
 package dev.etcdj.client.maintenance;
 
+import dev.etcdj.client.internal.Calls;
+import dev.etcdj.client.internal.Retry;
+import dev.etcdj.client.internal.Transport;
 import dev.etcdj.client.transport.CallSettings;
-import dev.etcdj.client.transport.Calls;
 import dev.etcdj.client.transport.ResponseHeader;
-import dev.etcdj.client.transport.Retry;
-import dev.etcdj.client.transport.Transport;
 import dev.etcdj.proto.etcdjpb.BackupGrpc;
 import dev.etcdj.proto.etcdjpb.BackupRequest;
 import dev.etcdj.proto.etcdjpb.BackupResponse;
@@ -29,14 +29,12 @@ import java.util.function.Function;
 /// ```
 ///
 /// Thread: safe.
-@SuppressWarnings("deprecation") // the transport is deprecated only for applications
 public final class Maintenance {
   private final Calls calls;
 
-  /// Creates the API on `calls`.
+  /// Creates the API for `Client.maintenance`.
   ///
-  /// @deprecated use `Client.maintenance`
-  @Deprecated
+  /// @hidden
   public Maintenance(Calls calls) {
     this.calls = calls;
   }

@@ -2,8 +2,8 @@ package dev.etcdj.client.maintenance;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import com.google.protobuf.ByteString;
-import dev.etcdj.client.transport.Calls;
-import dev.etcdj.client.transport.Errors;
+import dev.etcdj.client.internal.Calls;
+import dev.etcdj.client.internal.Errors;
 import dev.etcdj.client.transport.Futures;
 import dev.etcdj.proto.etcdserverpb.MaintenanceGrpc;
 import dev.etcdj.proto.etcdserverpb.SnapshotRequest;
@@ -29,7 +29,6 @@ import org.jspecify.annotations.Nullable;
 /// ```
 ///
 /// Thread: one caller at a time.
-@SuppressWarnings("deprecation") // the transport is deprecated only for applications
 public final class SnapshotReader implements AutoCloseable {
   private final Calls calls;
 

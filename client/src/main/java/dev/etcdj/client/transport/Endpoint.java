@@ -116,12 +116,12 @@ public record Endpoint(String text, String host, int port, Tls tls) {
   }
 
   /// Returns whether the endpoint needs no lookup in DNS.
-  boolean isLiteral() {
+  public boolean isLiteral() {
     return socketFile().isPresent() || NetUtil.createByteArrayFromIpAddressString(host) != null;
   }
 
   /// Whether `host` is the name of SRV records.
-  boolean isSrv() {
+  public boolean isSrv() {
     return socketFile().isEmpty() && host.startsWith("_") && host.contains("._tcp.");
   }
 

@@ -48,7 +48,7 @@ public final class SrvLookup {
   }
 
   /// The targets of the records called `name`, each as `scheme` followed by `host:port`.
-  List<String> lookUp(String name, String scheme) throws NamingException {
+  public List<String> lookUp(String name, String scheme) throws NamingException {
     return SrvRecords.query(name, server).stream()
         .map(found -> scheme + found.target() + ":" + found.port())
         .toList();

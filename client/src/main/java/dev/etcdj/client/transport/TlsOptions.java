@@ -85,8 +85,10 @@ public record TlsOptions(
         Objects.requireNonNull(value, "trustManager"));
   }
 
+  /// Returns these settings for a gRPC channel.
+  ///
   /// @throws IOException when a file cannot be read
-  ChannelCredentials credentials() throws IOException {
+  public ChannelCredentials credentials() throws IOException {
     return NettySslContextChannelCredentials.create(new ReloadingSslContext(this));
   }
 

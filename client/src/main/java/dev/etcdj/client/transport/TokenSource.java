@@ -13,11 +13,6 @@ import org.jspecify.annotations.Nullable;
 /// Thread: called on any thread, once for each attempt of a call. It must not block.
 @FunctionalInterface
 public interface TokenSource {
-  /// A source that supplies no token.
-  ///
-  /// @deprecated use [#none()]
-  @Deprecated TokenSource NONE = none();
-
   /// Returns a source that supplies no token.
   static TokenSource none() {
     return () -> null;
@@ -25,10 +20,4 @@ public interface TokenSource {
 
   /// Returns the current token, or null to send none.
   @Nullable String token();
-
-  /// The client does not call this.
-  ///
-  /// @deprecated remove the override; [#token()] is called for each attempt
-  @Deprecated
-  default void rejected(String token) {}
 }

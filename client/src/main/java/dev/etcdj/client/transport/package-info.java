@@ -1,16 +1,8 @@
-/// Connections and calls: endpoints, balancing, retry rules, credentials, deadlines.
+/// What all APIs share: the settings of connections and calls, and the types of their results.
 ///
-/// Read in this order: `Transport` (connections), `Calls` (one call), `RetriableCall` (its
-/// attempts), `Retry` (which failures allow another), `PasswordLogin` (tokens), `EndpointResolver`
-/// (DNS).
-///
-/// A call waits for a connection until its deadline. Calls are distributed round-robin over the
-/// connected endpoints. `MemberBalancer` skips those that have just failed, so a retry goes to
-/// another member. `MemberConnection` connects again if its member stays without a leader.
-/// `ClusterChoice` keeps the calls in one cluster, whose members `ClusterProbe` recognises.
-///
-/// `Transport`, `Calls`, `Retry` and `Errors` are public only because the client's other packages
-/// use them. They are deprecated so that applications do not.
+/// [TlsOptions], [Pings], [MessageLimits] and [TokenSource] configure a client, and [CallSettings]
+/// a view of it. [Futures] waits for a result, and [UnknownOutcomeException] marks a write that may
+/// have taken effect.
 @NullMarked
 package dev.etcdj.client.transport;
 

@@ -1,12 +1,12 @@
 package dev.etcdj.client.watch;
 
 import com.google.protobuf.ByteString;
+import dev.etcdj.client.internal.Calls;
+import dev.etcdj.client.internal.Errors;
 import dev.etcdj.client.kv.GetRequest;
 import dev.etcdj.client.kv.KeyRange;
 import dev.etcdj.client.kv.KeyValue;
 import dev.etcdj.client.kv.Kv;
-import dev.etcdj.client.transport.Calls;
-import dev.etcdj.client.transport.Errors;
 import dev.etcdj.client.transport.ResponseHeader;
 import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.proto.status.RpcError;
@@ -36,7 +36,6 @@ import org.jspecify.annotations.Nullable;
 /// ```
 ///
 /// Thread: safe. One event loop changes the contents and calls the listener; `this` guards them.
-@SuppressWarnings("deprecation") // the transport is deprecated only for applications
 public final class PrefixCache implements AutoCloseable {
   private static final int PAGE_KEYS = 1_000;
   private static final long RETRY_MILLIS = 500;

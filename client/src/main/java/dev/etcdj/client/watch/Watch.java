@@ -1,8 +1,8 @@
 package dev.etcdj.client.watch;
 
 import com.google.protobuf.ByteString;
+import dev.etcdj.client.internal.Calls;
 import dev.etcdj.client.transport.CallSettings;
-import dev.etcdj.client.transport.Calls;
 import dev.etcdj.client.transport.ResponseHeader;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -15,14 +15,12 @@ import java.util.function.Consumer;
 /// ```
 ///
 /// Thread: safe.
-@SuppressWarnings("deprecation") // the transport is deprecated only for applications
 public final class Watch {
   private final Calls calls;
 
-  /// Creates the API on `calls`.
+  /// Creates the API for `Client.watch`.
   ///
-  /// @deprecated use `Client.watch`
-  @Deprecated
+  /// @hidden
   public Watch(Calls calls) {
     this.calls = calls;
   }

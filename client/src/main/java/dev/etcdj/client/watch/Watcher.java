@@ -1,9 +1,9 @@
 package dev.etcdj.client.watch;
 
 import com.google.protobuf.ByteString;
+import dev.etcdj.client.internal.Calls;
+import dev.etcdj.client.internal.Errors;
 import dev.etcdj.client.kv.Kv;
-import dev.etcdj.client.transport.Calls;
-import dev.etcdj.client.transport.Errors;
 import dev.etcdj.client.transport.Futures;
 import dev.etcdj.client.transport.ResponseHeader;
 import dev.etcdj.proto.etcdserverpb.WatchCreateRequest;
@@ -46,7 +46,6 @@ import org.jspecify.annotations.Nullable;
 /// ```
 ///
 /// Thread: safe. All fields are guarded by `this`; futures complete outside the lock.
-@SuppressWarnings("deprecation") // the transport is deprecated only for applications
 public final class Watcher implements AutoCloseable {
   private static final long FIRST_PAUSE_MILLIS = 25;
   private static final long MAX_PAUSE_MILLIS = 1_000;

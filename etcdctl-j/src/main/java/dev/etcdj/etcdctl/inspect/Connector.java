@@ -1,10 +1,10 @@
 package dev.etcdj.etcdctl.inspect;
 
 import dev.etcdj.client.ClientConfig;
+import dev.etcdj.client.internal.Calls;
+import dev.etcdj.client.internal.Transport;
 import dev.etcdj.client.transport.CallSettings;
-import dev.etcdj.client.transport.Calls;
 import dev.etcdj.client.transport.Endpoint;
-import dev.etcdj.client.transport.Transport;
 import io.grpc.ClientInterceptor;
 import io.grpc.Metadata;
 import io.grpc.stub.MetadataUtils;
@@ -22,7 +22,6 @@ import java.util.Optional;
 /// of the client's stable API.
 ///
 /// Thread: safe.
-@SuppressWarnings("deprecation") // the transport is deprecated only for applications
 final class Connector implements AutoCloseable {
   private final ClientConfig config;
   private final Duration timeout;
@@ -48,8 +47,7 @@ final class Connector implements AutoCloseable {
             config.limits(),
             config.tls(),
             config.tokens(),
-            config.observers(),
-            false);
+            config.observers());
     return transports
         .computeIfAbsent(endpoint, _ -> Transport.open(List.of(endpoint), options))
         .calls(new CallSettings(timeout, false))

@@ -2,9 +2,9 @@ package dev.etcdj.etcdctl.inspect;
 
 import com.google.protobuf.ByteString;
 import dev.etcdj.client.cluster.ClusterMember;
+import dev.etcdj.client.internal.Calls;
+import dev.etcdj.client.internal.Errors;
 import dev.etcdj.client.maintenance.StatusResponse;
-import dev.etcdj.client.transport.Calls;
-import dev.etcdj.client.transport.Errors;
 import dev.etcdj.client.watch.Watch;
 import dev.etcdj.etcdctl.text.SafeText;
 import dev.etcdj.proto.etcdjpb.BackupGrpc;
@@ -55,7 +55,6 @@ import java.util.function.Function;
 /// member that refuses connections fails at once.
 ///
 /// Thread: safe.
-@SuppressWarnings("deprecation") // the transport is deprecated only for applications
 public final class MemberInspector {
   /// A call that the member lacks or denies is not made again for this long, because a view that
   /// refreshes would fill the member's audit log.

@@ -1,7 +1,7 @@
 package dev.etcdj.etcdutl.undo;
 
+import dev.etcdj.client.internal.Errors;
 import dev.etcdj.client.kv.KeyRange;
-import dev.etcdj.client.transport.Errors;
 import dev.etcdj.proto.etcdserverpb.WatchCreateRequest;
 import dev.etcdj.proto.etcdserverpb.WatchGrpc;
 import dev.etcdj.proto.etcdserverpb.WatchProgressRequest;
@@ -20,7 +20,6 @@ import java.util.function.Consumer;
 
 /// Reads past events from a watch, one fragment at a time. The client's `Watcher` would hold all
 /// events of a revision, and one delete can have millions.
-@SuppressWarnings("deprecation") // the transport is deprecated only for applications
 final class EventReplay extends ClientCall.Listener<WatchResponse> {
   private static final long POLL_MILLIS = 300;
   private static final int MAX_SILENT_POLLS = 200;

@@ -2,6 +2,10 @@ package dev.etcdj.etcdutl.undo;
 
 import com.google.protobuf.ByteString;
 import dev.etcdj.client.ClientConfig;
+import dev.etcdj.client.internal.Calls;
+import dev.etcdj.client.internal.Errors;
+import dev.etcdj.client.internal.Retry;
+import dev.etcdj.client.internal.Transport;
 import dev.etcdj.client.kv.GetRequest;
 import dev.etcdj.client.kv.GetResponse;
 import dev.etcdj.client.kv.KeyRange;
@@ -9,12 +13,8 @@ import dev.etcdj.client.kv.Kv;
 import dev.etcdj.client.kv.TxnRequest;
 import dev.etcdj.client.kv.TxnResponse;
 import dev.etcdj.client.transport.CallSettings;
-import dev.etcdj.client.transport.Calls;
-import dev.etcdj.client.transport.Errors;
 import dev.etcdj.client.transport.ResponseHeader;
-import dev.etcdj.client.transport.Retry;
 import dev.etcdj.client.transport.TlsOptions;
-import dev.etcdj.client.transport.Transport;
 import dev.etcdj.client.transport.UserPassword;
 import dev.etcdj.proto.etcdjpb.InspectGrpc;
 import dev.etcdj.proto.etcdjpb.RevisionTimesRequest;
@@ -49,7 +49,6 @@ import org.jspecify.annotations.Nullable;
 ///
 /// It uses the client's transport directly, because the stable API has neither `etcdjpb.Inspect`
 /// nor the fragments of a watch response.
-@SuppressWarnings("deprecation") // the transport is deprecated only for applications
 public final class LiveCluster implements AutoCloseable {
   private static final int MAX_RETRIES = 10;
   private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
@@ -101,8 +100,7 @@ public final class LiveCluster implements AutoCloseable {
                 config.limits(),
                 config.tls(),
                 config.tokens(),
-                config.observers(),
-                false));
+                config.observers()));
     UserPassword user = config.user();
     return (user == null ? transport : transport.as(user))
         .calls(new CallSettings(config.callTimeout(), false));

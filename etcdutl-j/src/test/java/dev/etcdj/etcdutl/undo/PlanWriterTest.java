@@ -46,7 +46,6 @@ class PlanWriterTest {
   private boolean deletesFirst;
 
   @BeforeEach
-  @SuppressWarnings("deprecation") // the transport is deprecated only for applications
   void start() throws Exception {
     server =
         EtcdServer.builder()

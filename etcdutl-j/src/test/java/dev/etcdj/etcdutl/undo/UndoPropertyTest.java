@@ -80,7 +80,6 @@ class UndoPropertyTest {
   private final Set<String> touched = new HashSet<>();
 
   @Test
-  @SuppressWarnings("deprecation") // the transport is deprecated only for applications
   void anUndoGivesWhatItShowed() throws Exception {
     long first = Long.getLong("seed", 0);
     long seeds = Long.getLong("seed") == null ? Long.getLong("seeds", 2) : 1;

@@ -209,14 +209,14 @@ public final class ParsedCertificate extends X509Certificate {
     return subject.principal();
   }
 
-  @Deprecated
   @Override
+  @SuppressWarnings("deprecation") // X509Certificate requires this method
   public Principal getIssuerDN() {
     return issuer.principal();
   }
 
-  @Deprecated
   @Override
+  @SuppressWarnings("deprecation") // X509Certificate requires this method
   public Principal getSubjectDN() {
     return subject.principal();
   }

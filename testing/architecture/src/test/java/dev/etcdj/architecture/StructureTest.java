@@ -35,14 +35,12 @@ class StructureTest {
     }
   }
 
-  /// Generated code is named by the protocol, and a class inside another one is read with it. A
-  /// deprecated class keeps the name that it was released with.
+  /// Generated code is named by the protocol, and a class inside another one is read with it.
   @ArchTest
   static void one_name_is_one_class(JavaClasses product) {
     Map<String, Set<String>> packagesByName =
         product.stream()
             .filter(JavaClass::isTopLevelClass)
-            .filter(type -> !type.isAnnotatedWith(Deprecated.class))
             .filter(type -> !type.getSimpleName().equals("package-info"))
             .filter(type -> !type.getPackageName().matches("dev\\.etcdj\\.proto\\.\\w+pb"))
             .collect(

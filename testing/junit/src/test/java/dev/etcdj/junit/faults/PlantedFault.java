@@ -18,7 +18,7 @@ enum PlantedFault {
       "concurrency/ContestEntry",
       "lastWrite.thenComposeAsync(",
       "CompletableFuture.completedFuture(null).thenComposeAsync("),
-  REPEATED_WRITE("no write is applied twice", "transport/Retry", " && !sent;", ";"),
+  REPEATED_WRITE("no write is applied twice", "internal/Retry", " && !sent;", ";"),
   WATCH_RESUMES_AT_THE_PRESENT(
       "a watch gives each event once",
       "watch/Watcher",

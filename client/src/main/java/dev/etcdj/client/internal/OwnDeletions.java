@@ -1,4 +1,4 @@
-package dev.etcdj.client.transport;
+package dev.etcdj.client.internal;
 
 import com.google.protobuf.ByteString;
 import java.util.Collection;
@@ -10,9 +10,6 @@ import java.util.concurrent.atomic.AtomicInteger;
 /// that deletes its key has unlocked, while one whose key vanishes otherwise has lost its lock.
 ///
 /// Thread: safe.
-///
-/// @deprecated internal to the client
-@Deprecated
 public final class OwnDeletions {
   private static final ByteString NO_END = ByteString.copyFrom(new byte[] {0});
 

@@ -1,6 +1,9 @@
-package dev.etcdj.client.transport;
+package dev.etcdj.client.internal;
 
 import dev.etcdj.client.eventloop.SharedEventLoops;
+import dev.etcdj.client.transport.Endpoint;
+import dev.etcdj.client.transport.Pings;
+import dev.etcdj.client.transport.TlsOptions;
 import io.grpc.Channel;
 import io.grpc.ChannelCredentials;
 import io.grpc.ConnectivityState;
@@ -24,7 +27,6 @@ import org.jspecify.annotations.Nullable;
 ///
 /// gRPC lets its pauses between connection attempts grow to two minutes, too long for a member that
 /// restarts in a second: while no endpoint is connected the pause is cut to [#RECONNECT_MILLIS].
-@SuppressWarnings("deprecation") // the transport is deprecated only for applications
 final class GrpcCarrier {
   private static final long RECONNECT_MILLIS = 250;
 

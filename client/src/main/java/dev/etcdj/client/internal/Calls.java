@@ -1,6 +1,8 @@
-package dev.etcdj.client.transport;
+package dev.etcdj.client.internal;
 
 import com.google.protobuf.MessageLite;
+import dev.etcdj.client.transport.CallObserver;
+import dev.etcdj.client.transport.CallSettings;
 import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.proto.status.RpcError;
 import io.grpc.CallOptions;
@@ -20,9 +22,6 @@ import org.jspecify.annotations.Nullable;
 
 /// Sends calls with one set of [CallSettings].
 /// Thread: safe.
-///
-/// @deprecated internal to the client; use the APIs that `Client` returns
-@Deprecated
 public final class Calls {
   static final CallOptions.Key<Boolean> REQUIRE_LEADER =
       CallOptions.Key.createWithDefault("require-leader", false);

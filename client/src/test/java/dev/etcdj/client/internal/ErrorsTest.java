@@ -1,4 +1,4 @@
-package dev.etcdj.client.transport;
+package dev.etcdj.client.internal;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
@@ -8,7 +8,6 @@ import java.nio.channels.ClosedChannelException;
 import org.junit.jupiter.api.Test;
 
 /// Guarantee: a code says the same whoever found the failure, the member or gRPC on this side.
-@SuppressWarnings("deprecation")
 class ErrorsTest {
   /// gRPC says UNKNOWN when a request meets the end of its connection. A read is repeated after
   /// UNAVAILABLE alone, and the outcome of a change is known after any other code.

@@ -1,4 +1,4 @@
-package dev.etcdj.client.transport;
+package dev.etcdj.client.internal;
 
 import io.grpc.ConnectivityState;
 import io.grpc.EquivalentAddressGroup;

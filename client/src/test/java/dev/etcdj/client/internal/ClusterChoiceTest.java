@@ -1,12 +1,12 @@
-package dev.etcdj.client.transport;
+package dev.etcdj.client.internal;
 
-import static dev.etcdj.client.transport.ClusterChoice.GONE_NANOS;
+import static dev.etcdj.client.internal.ClusterChoice.GONE_NANOS;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import dev.etcdj.client.transport.ClusterChoice.Address;
-import dev.etcdj.client.transport.ClusterChoice.State;
+import dev.etcdj.client.internal.ClusterChoice.Address;
+import dev.etcdj.client.internal.ClusterChoice.State;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;

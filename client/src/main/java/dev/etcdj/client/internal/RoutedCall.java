@@ -1,4 +1,4 @@
-package dev.etcdj.client.transport;
+package dev.etcdj.client.internal;
 
 import dev.etcdj.proto.etcdserverpb.LeaseKeepAliveResponse;
 import dev.etcdj.proto.etcdserverpb.WatchResponse;
@@ -18,7 +18,6 @@ import org.jspecify.annotations.Nullable;
 
 /// A call that reports its outcome to [MemberConnection]. If it times out while it waits for a
 /// connection, the failure of the last connection attempt becomes its cause.
-@SuppressWarnings("deprecation") // the transport is deprecated only for applications
 final class RoutedCall<Q, R> extends ForwardingClientCall<Q, R> {
   static final CallOptions.Key<RoutedCall<?, ?>> KEY = CallOptions.Key.create("routed-call");
 

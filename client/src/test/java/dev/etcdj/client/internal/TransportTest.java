@@ -1,4 +1,4 @@
-package dev.etcdj.client.transport;
+package dev.etcdj.client.internal;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -12,6 +12,9 @@ import dev.etcdj.client.ClientConfig;
 import dev.etcdj.client.FaultyServer;
 import dev.etcdj.client.kv.GetResponse;
 import dev.etcdj.client.maintenance.SnapshotReader;
+import dev.etcdj.client.transport.MessageLimits;
+import dev.etcdj.client.transport.Pings;
+import dev.etcdj.client.transport.UnknownOutcomeException;
 import dev.etcdj.proto.etcdserverpb.KVGrpc;
 import dev.etcdj.proto.etcdserverpb.MaintenanceGrpc;
 import dev.etcdj.proto.etcdserverpb.PutRequest;
@@ -138,13 +141,11 @@ class TransportTest {
   }
 
   @Test
-  @SuppressWarnings("deprecation")
-  void quickStartAndZeroDurationsAreAccepted() throws Exception {
+  void zeroDurationsAreAccepted() throws Exception {
     try (FaultyServer server = server(new Memory());
         Client client =
             Client.open(
                 ClientConfig.to(server.endpoint())
-                    .withQuickStart(true)
                     .withConnectTimeout(Duration.ZERO)
                     .withPings(new Pings(Duration.ZERO, Duration.ZERO)))) {
       client.kv().put(KEY, KEY).get();

@@ -1,4 +1,4 @@
-package dev.etcdj.client.transport;
+package dev.etcdj.client.internal;
 
 import dev.etcdj.proto.etcdserverpb.WatchCreateRequest;
 import dev.etcdj.proto.etcdserverpb.WatchGrpc;
@@ -17,7 +17,6 @@ import java.util.concurrent.TimeUnit;
 /// It requests a watch from a negative revision. A member refuses that before it checks any
 /// permission, and the refusal has a header (WATCH-10). So the probe needs neither a leader nor a
 /// login, as `Status` and `MemberList` may.
-@SuppressWarnings("deprecation") // the transport is deprecated only for applications
 final class ClusterProbe extends ClientCall.Listener<WatchResponse> {
   private static final long TIMEOUT_SECONDS = 2;
 

@@ -1,5 +1,6 @@
-package dev.etcdj.client.transport;
+package dev.etcdj.client.internal;
 
+import dev.etcdj.client.transport.CallObserver;
 import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.proto.status.RpcError;
 import io.grpc.Attributes;
@@ -24,7 +25,6 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Attempts follow one another, never overlap, so its fields need no lock: each attempt starts
 /// after the one before it has closed. A hedged read is a second instance; see [#hedge].
-@SuppressWarnings("deprecation") // the transport is deprecated only for applications
 final class RetriableCall<Q, R, T> {
   private static final long FIRST_PAUSE_MILLIS = 25;
   private static final long MAX_PAUSE_MILLIS = 500;
@@ -194,7 +194,7 @@ final class RetriableCall<Q, R, T> {
       again(error);
     } else {
       future.completeExceptionally(
-          sent && retry == Retry.WRITE ? UnknownOutcomeException.classify(error) : error);
+          sent && retry == Retry.WRITE ? Errors.ofSentWrite(error) : error);
     }
   }
 

@@ -1,4 +1,4 @@
-package dev.etcdj.client.transport;
+package dev.etcdj.client.internal;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
@@ -9,6 +9,9 @@ import com.google.protobuf.ByteString;
 import dev.etcdj.client.Client;
 import dev.etcdj.client.FaultyServer;
 import dev.etcdj.client.kv.KeyRange;
+import dev.etcdj.client.transport.CallSettings;
+import dev.etcdj.client.transport.MessageLimits;
+import dev.etcdj.client.transport.Pings;
 import dev.etcdj.client.watch.Watcher;
 import dev.etcdj.proto.etcdserverpb.KVGrpc;
 import dev.etcdj.proto.etcdserverpb.PutRequest;
@@ -152,7 +155,6 @@ class LeaderlessMemberTest {
   }
 
   @Test
-  @SuppressWarnings("deprecation")
   void theNumberOfAttemptsDoesNotEndTheWait() {
     var options =
         new Transport.Options(
@@ -161,8 +163,7 @@ class LeaderlessMemberTest {
             new MessageLimits(1, 1),
             null,
             () -> null,
-            List.of(),
-            false);
+            List.of());
     try (Transport transport = Transport.open(List.of("127.0.0.1:1"), options)) {
       Calls calls = transport.calls(new CallSettings(null, false));
       assertTrue(calls.retriesRefusal(RpcError.NO_LEADER.exception(), 1_000_000));

@@ -1,13 +1,10 @@
-package dev.etcdj.client.transport;
+package dev.etcdj.client.internal;
 
 import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.proto.status.RpcError;
 
 /// When a failed attempt may be made again. Under both rules, the client also retries a request
 /// that a member refused before it did anything.
-///
-/// @deprecated internal to the client, which chooses the rule for each call
-@Deprecated
 public enum Retry {
   /// The request changes nothing, so it may run twice: again after UNAVAILABLE of any kind, which
   /// covers lost connections, missing leaders and members that are stopping.

@@ -1,6 +1,9 @@
-package dev.etcdj.client.transport;
+package dev.etcdj.client.internal;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import dev.etcdj.client.transport.CallSettings;
+import dev.etcdj.client.transport.TokenSource;
+import dev.etcdj.client.transport.UserPassword;
 import dev.etcdj.proto.etcdserverpb.AuthGrpc;
 import dev.etcdj.proto.etcdserverpb.AuthenticateRequest;
 import dev.etcdj.proto.etcdserverpb.AuthenticateResponse;
@@ -13,7 +16,6 @@ import org.jspecify.annotations.Nullable;
 /// Gets a token for a user, and a new one when a member rejects it. All calls share one login,
 /// because checking a password is expensive for a member.
 /// Thread: safe.
-@SuppressWarnings("deprecation") // the transport is deprecated only for applications
 final class PasswordLogin implements TokenSource {
   /// Of one login. Calls that have more time start another one, which goes to the next member.
   private static final Duration TIMEOUT = Duration.ofSeconds(5);

@@ -1,5 +1,6 @@
-package dev.etcdj.client.transport;
+package dev.etcdj.client.internal;
 
+import dev.etcdj.client.transport.CallObserver;
 import dev.etcdj.proto.status.EtcdException;
 import io.grpc.ClientCall;
 import io.grpc.ForwardingClientCall.SimpleForwardingClientCall;
@@ -11,7 +12,6 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /// Reports one call to all observers. A client without observers does not load this class.
-@SuppressWarnings("deprecation") // the transport is deprecated only for applications
 final class ObservedCall {
   private final List<CallObserver.Observation> observations;
 

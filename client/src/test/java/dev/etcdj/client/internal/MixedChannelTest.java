@@ -1,4 +1,4 @@
-package dev.etcdj.client.transport;
+package dev.etcdj.client.internal;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;

@@ -1,17 +1,20 @@
-package dev.etcdj.client.transport;
+package dev.etcdj.client.internal;
 
+import dev.etcdj.client.transport.UnknownOutcomeException;
 import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.proto.status.RpcError;
 import io.grpc.Status;
 import java.io.IOException;
+import java.util.List;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletionException;
 
 /// gRPC's failures as the one exception that callers see.
-///
-/// @deprecated internal to the client; [Futures#await] throws the `EtcdException` of a future
-@Deprecated
 public final class Errors {
+  /// Errors that come before a change is proposed, although their code does not say so.
+  private static final List<RpcError> REFUSALS =
+      List.of(RpcError.UNHEALTHY, RpcError.MEMBER_NOT_ENOUGH_STARTED, RpcError.PASSWORD_TOO_LONG);
+
   private Errors() {}
 
   /// The failure of one of the client's futures, without its wrapper.
@@ -37,6 +40,35 @@ public final class Errors {
         || is(error, RpcError.NO_LEADER)
         || is(error, RpcError.PROPOSAL_DROPPED)
         || is(error, RpcError.REQUEST_TOO_MANY_REQUESTS);
+  }
+
+  /// What the caller gets for a change that was sent and ended with `error`.
+  static EtcdException ofSentWrite(EtcdException error) {
+    boolean unknown =
+        switch (error.code()) {
+          // RESOURCE_EXHAUSTED: the response may have been too large, and etcd applies the write
+          // that exceeds its quota.
+          case CANCELED,
+              UNKNOWN,
+              DEADLINE_EXCEEDED,
+              RESOURCE_EXHAUSTED,
+              ABORTED,
+              INTERNAL,
+              UNAVAILABLE,
+              OK ->
+              REFUSALS.stream().noneMatch(refusal -> refusal.text().equals(error.text()));
+          case INVALID_ARGUMENT,
+              NOT_FOUND,
+              ALREADY_EXISTS,
+              PERMISSION_DENIED,
+              FAILED_PRECONDITION,
+              OUT_OF_RANGE,
+              UNIMPLEMENTED,
+              DATA_LOSS,
+              UNAUTHENTICATED ->
+              false;
+        };
+    return unknown && !isMemberRefusal(error) ? new UnknownOutcomeException(error) : error;
   }
 
   /// Returns whether another member, or the same one later, may succeed. It does not say whether

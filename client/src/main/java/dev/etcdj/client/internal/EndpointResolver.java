@@ -1,5 +1,7 @@
-package dev.etcdj.client.transport;
+package dev.etcdj.client.internal;
 
+import dev.etcdj.client.transport.Endpoint;
+import dev.etcdj.client.transport.SrvLookup;
 import io.grpc.Attributes;
 import io.grpc.EquivalentAddressGroup;
 import io.grpc.NameResolver;

@@ -1,5 +1,13 @@
-package dev.etcdj.client.transport;
+package dev.etcdj.client.internal;
 
+import dev.etcdj.client.transport.CallObserver;
+import dev.etcdj.client.transport.CallSettings;
+import dev.etcdj.client.transport.Endpoint;
+import dev.etcdj.client.transport.MessageLimits;
+import dev.etcdj.client.transport.Pings;
+import dev.etcdj.client.transport.TlsOptions;
+import dev.etcdj.client.transport.TokenSource;
+import dev.etcdj.client.transport.UserPassword;
 import io.grpc.CallOptions;
 import io.grpc.Channel;
 import io.grpc.ClientCall;
@@ -17,9 +25,6 @@ import org.jspecify.annotations.Nullable;
 ///
 /// A call waits for a connection as long as its deadline allows.
 /// Thread: safe. Callbacks run on the connections' own threads and must not block.
-///
-/// @deprecated internal to the client; use `Client.open`
-@Deprecated
 public final class Transport implements AutoCloseable {
   private static final String API_VERSION = "3.7.5";
 
@@ -27,15 +32,13 @@ public final class Transport implements AutoCloseable {
   ///
   /// @param connectTimeout for one attempt
   /// @param tls null: plain text unless an endpoint asks for TLS
-  /// @param quickStart has no effect
   public record Options(
       Duration connectTimeout,
       Pings pings,
       MessageLimits limits,
       @Nullable TlsOptions tls,
       TokenSource tokens,
-      List<CallObserver> observers,
-      boolean quickStart) {}
+      List<CallObserver> observers) {}
 
   private final Options options;
   private final GrpcCarrier carrier;
