@@ -33,7 +33,7 @@ final class WriteSizes {
   private static final int ITEM_BYTES = 200;
 
   /// The name of a user or a role is a key in etcd's snapshot format, and bbolt takes no longer
-  // one.
+  /// one.
   private static final int MAX_NAME_BYTES = 32_768;
 
   private final ReplicatedState state;
