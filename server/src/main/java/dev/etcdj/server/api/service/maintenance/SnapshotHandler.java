@@ -8,6 +8,7 @@ import dev.etcdj.core.pipeline.CallErrors;
 import dev.etcdj.core.pipeline.StreamCall;
 import dev.etcdj.core.pipeline.StreamHandler;
 import dev.etcdj.core.refusal.RefusalReason;
+import dev.etcdj.proto.check.InvariantViolation;
 import dev.etcdj.proto.etcdserverpb.SnapshotRequest;
 import dev.etcdj.proto.etcdserverpb.SnapshotResponse;
 import dev.etcdj.proto.status.EtcdException;
@@ -186,7 +187,7 @@ final class SnapshotHandler implements StreamHandler<SnapshotRequest>, ReadCallb
           .addKeyValue("size", ByteSizes.format(source.bytes()))
           .log("successfully sent database snapshot to client");
       call.loop().execute(call::complete);
-    } catch (IOException | RuntimeException failure) {
+    } catch (IOException | RuntimeException | InvariantViolation failure) {
       if (!ended) {
         giveUp(RpcError.Code.INTERNAL, String.valueOf(failure.getMessage()));
       }
