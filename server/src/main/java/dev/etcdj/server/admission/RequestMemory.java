@@ -84,7 +84,8 @@ public final class RequestMemory implements RequestBudget {
     }
   }
 
-  private boolean isFull() {
+  @Override
+  public boolean isFull() {
     return pool.heldBytes(Use.ARRIVING_REQUESTS)
         > Math.max(pool.availableBytes(Use.ARRIVING_REQUESTS) / 4 * 3, pool.capacityBytes() / 64);
   }

@@ -23,6 +23,7 @@ public final class HeldInput {
   private RequestBudget.@Nullable Request held;
   private @Nullable Future<?> timer;
   private boolean heard;
+  private boolean complete;
   private boolean refused;
 
   /// @param uncountedBytes so much is served whatever the others hold
@@ -36,7 +37,14 @@ public final class HeldInput {
 
   /// Tells that the input has made progress, and needs `bytes` now.
   public void hold(long bytes) {
+    hold(bytes, false);
+  }
+
+  /// @param isComplete whether the client owes no further input. Its silence then costs it the
+  ///     memory only when that is used up, and not whenever a large request waits for its turn
+  public void hold(long bytes, boolean isComplete) {
     heard = true;
+    complete = isComplete;
     if (bytes <= uncountedBytes || refused || !channel.isActive()) {
       release();
       return;
@@ -55,7 +63,7 @@ public final class HeldInput {
   }
 
   private void closeIfSilent() {
-    if (!heard && budget.isWanted()) {
+    if (!heard && (complete ? budget.isFull() : budget.isWanted())) {
       refuse();
     }
     heard = false;

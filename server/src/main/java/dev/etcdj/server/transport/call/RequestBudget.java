@@ -51,6 +51,9 @@ public interface RequestBudget {
   /// Whether other requests need memory, so that a stalled request must be reset.
   boolean isWanted();
 
+  /// Whether the memory for arriving input is used up, so that no more of it is read.
+  boolean isFull();
+
   /// Counts a stream that the port has reset because it could not read the request.
   void countReset();
 }

@@ -75,7 +75,7 @@ final class HttpHeads extends ChannelInboundHandlerAdapter implements HttpHeader
   private void count() {
     if (memory != null) {
       largestBytes = Math.max(largestBytes, decodedBytes + undecodedBytes);
-      memory.hold(largestBytes);
+      memory.hold(largestBytes, undecodedBytes == 0);
     }
   }
 

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.google.protobuf.ByteString;
 import dev.etcdj.server.admission.RequestMemory;
 import io.netty.channel.embedded.EmbeddedChannel;
 import java.util.concurrent.TimeUnit;
@@ -41,6 +42,23 @@ class HeldInputTest {
     passTenSeconds();
     assertFalse(channel.isOpen());
     assertEquals(1 << 20, budget.bytes());
+  }
+
+  /// A watch through the gateway sends nothing after its head.
+  @Test
+  void aCompleteHeadOutlastsABurstOfLargeRequests() {
+    heads.hold(HEAD_BYTES, true);
+    for (int i = 0; i < 3; i++) {
+      budget.newRequest(i).reserve(400_000, ByteString.EMPTY, () -> {}, () -> {});
+    }
+    assertTrue(budget.isWanted());
+    passTenSeconds();
+    passTenSeconds();
+    assertTrue(channel.isOpen());
+
+    budget.newRequest(this).setArriving(1 << 20);
+    passTenSeconds();
+    assertFalse(channel.isOpen());
   }
 
   @Test
