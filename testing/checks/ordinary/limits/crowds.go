@@ -113,18 +113,22 @@ func (r *run) crowd(q *request, how mode, via role, calls, callsPerWave int) (pr
 		r.loseQuorum(via)
 	}
 	endpoint := r.member(via).Endpoint()
+	longest := patience
+	if !r.Long {
+		longest = 20 * time.Second
+	}
 	if how != abandoned && how != withoutQuorum {
-		return wave(endpoint, q, how, calls, 2*time.Second)
+		return wave(endpoint, q, how, calls, 2*time.Second, longest)
 	}
 	for sent := 0; sent < calls && r.Exited() == nil; sent += callsPerWave {
-		problem = cmp.Or(problem, wave(endpoint, q, how, min(calls, callsPerWave), moment/2))
+		problem = cmp.Or(problem, wave(endpoint, q, how, min(calls, callsPerWave), moment/2, longest))
 	}
 	return problem
 }
 
 // wave starts the calls on new connections. It abandons those that are open when all have a response, when
-// the responses have readBytes, or when no byte has moved for the given time.
-func wave(endpoint string, q *request, how mode, calls int, stall time.Duration) (problem error) {
+// the responses have readBytes, when no byte has moved for the time of stall, or after the longest time.
+func wave(endpoint string, q *request, how mode, calls int, stall, longest time.Duration) (problem error) {
 	var traffic traffic
 	// Large requests share a connection, and small ones come from many clients.
 	conns := make([]*grpc.ClientConn, 1)
@@ -156,6 +160,7 @@ func wave(endpoint string, q *request, how mode, calls int, stall time.Duration)
 			answers <- q.misanswered(err)
 		})
 	}
+	began := time.Now()
 	ticks := time.NewTicker(stall)
 	defer ticks.Stop()
 	for open, moved := calls, int64(0); open > 0 && traffic.read.Load() < readBytes; {
@@ -164,7 +169,7 @@ func wave(endpoint string, q *request, how mode, calls int, stall time.Duration)
 			open, problem = open-1, cmp.Or(problem, err)
 		case <-ticks.C:
 			before := moved
-			if moved = traffic.read.Load() + traffic.written.Load(); moved == before {
+			if moved = traffic.read.Load() + traffic.written.Load(); moved == before || time.Since(began) > longest {
 				open = 0
 			}
 		}

@@ -110,8 +110,8 @@ func (r *run) walkStored(where string) {
 		}
 		for _, how := range modes {
 			for _, via := range bothRoles {
-				// The short form takes only the responses that would fill the heap together.
-				if largestBytes > largeBytes && r.Long || largestBytes*calls > crowdBytes {
+				// The short form takes only the responses that would fill the heap together, and one member for each mode.
+				if largestBytes > largeBytes && r.Long || largestBytes*calls > crowdBytes && (how == unread) == (via == leader) {
 					r.check(fmt.Sprintf("%s%s %s, %s, through %s", p, largest.about, where, how, via), p.String()+where, func() error {
 						defer r.regainQuorum()
 						return r.crowd(largest, how, via, calls, calls/4)
@@ -315,7 +315,7 @@ func (r *run) requestSize(_ context.Context, via role, stated bounds) (served in
 	for _, m := range r.Members {
 		m.Flags = []string{fmt.Sprint("--max-request-bytes=", math.MaxInt32)}
 	}
-	if err := errors.Join(r.startExited(), r.serves()); err != nil {
+	if err := errors.Join(r.startExited(), r.serves(), r.reset()); err != nil {
 		return 0, err
 	}
 	const valueField = 2
