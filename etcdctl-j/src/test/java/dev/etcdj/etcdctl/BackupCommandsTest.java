@@ -17,7 +17,7 @@ class BackupCommandsTest {
         RunningCommand command = RunningCommand.start(server, "backup " + verb);
         assertEquals(1, command.exit());
         String text = command.printed();
-        assertTrue(text.contains("it is etcd,") || text.contains("with --backup-url"), text);
+        assertTrue(text.contains("it is etcd or") || text.contains("with --backup-url"), text);
       }
     }
   }
