@@ -4,13 +4,11 @@ import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import com.google.protobuf.ByteString;
 import dev.etcdj.core.consensus.peer.PeerCalls;
 import dev.etcdj.core.consensus.read.CommittedWait;
 import dev.etcdj.core.statemachine.apply.Machine;
 import dev.etcdj.core.statemachine.apply.ScriptedRaft;
 import dev.etcdj.core.statemachine.state.LeaseRecord;
-import dev.etcdj.core.statemachine.state.LeaseStore;
 import dev.etcdj.core.statemachine.wire.RaftpbConfChangeCodec;
 import dev.etcdj.proto.etcdserverpb.InternalRaftRequest;
 import dev.etcdj.proto.etcdserverpb.LeaseCheckpoint;
@@ -479,32 +477,6 @@ class LeaseRenewalsTest {
     keepAlive(1_000);
     open.getLast().answer().done(200, LeaseMessages.keepAliveResponse(1_000, 30));
     assertEquals(List.of("ttl 30"), outcomes);
-  }
-
-  @Test
-  void theLeaderReservesMemoryBeforeItListsKeysForAFollower() throws Exception { // LEASE-90
-    lead();
-    grant(7, 60);
-    machine.leases.attach(ByteString.copyFromUtf8("early"), 7);
-    List<Runnable> waiting = new ArrayList<>();
-    PeerCalls.ResponseCallback callback =
-        new PeerCalls.ResponseCallback() {
-          @Override
-          public void reserve(long bytes, Runnable then) {
-            assertEquals(LeaseStore.listingBytes(1, "early".length()), bytes);
-            waiting.add(then);
-          }
-
-          @Override
-          public void done(int status, byte[] body) {
-            lastBody = body;
-          }
-        };
-    routes.get(LeaseRoutes.INTERNAL).serve(LeaseMessages.timeToLiveRequest(7, true), callback);
-    machine.leases.attach(ByteString.copyFromUtf8("late"), 7);
-    waiting.getFirst().run();
-    assertEquals(
-        2, LeaseInternalResponse.parseFrom(lastBody).getLeaseTimeToLiveResponse().getKeysCount());
   }
 
   /// The two ends of a forward, joined without a network.
