@@ -51,7 +51,7 @@
 
     <opentelemetry.version>1.68.0</opentelemetry.version>
     <!-- What the libraries ask of a project that uses them. 1.86 needs a class that the Netty of supported
-         frameworks lacks; testing/sample/run shows it. The profile own-build has the version that the programs ship. -->
+         frameworks lacks; testing/libraries/sample/run shows it. The profile own-build has the version that the programs ship. -->
     <grpc.version>1.85.1</grpc.version>
     <guava.version>33.8.0-jre</guava.version>
     <protoc-gen-grpc-java.version>1.83.1</protoc-gen-grpc-java.version>

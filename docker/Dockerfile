@@ -1,5 +1,5 @@
 # The image on a base of your choice. bin/image puts into the context what is copied here.
-# config.json has the same settings for the image of bin/release; testing/host/engine compares them.
+# config.json has the same settings for the image of bin/release; testing/packaging/host/engine compares them.
 ARG BASE=debian:stable-slim
 FROM ${BASE}
 

@@ -1,5 +1,5 @@
 # Builds the image from the sources, with nothing but Docker. The context is the repository's root.
-# The second stage repeats the file Dockerfile; testing/packaging/dropin/source-image compares them.
+# The second stage repeats the file Dockerfile; testing/conformance/dropin/source-image compares them.
 FROM maven:3-eclipse-temurin-25 AS build
 RUN apt-get update && apt-get install -y --no-install-recommends unzip
 WORKDIR /source

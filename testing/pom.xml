@@ -13,10 +13,10 @@
   <name>etcd-j-testing</name>
 
   <modules>
-    <module>bom</module>
+    <module>libraries/bom</module>
     <module>kit</module>
-    <module>junit</module>
-    <module>containers</module>
+    <module>libraries/junit</module>
+    <module>libraries/containers</module>
     <module>architecture</module>
     <module>robustness</module>
     <module>conformance</module>

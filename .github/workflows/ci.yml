@@ -42,7 +42,7 @@ jobs:
       - uses: actions/setup-java@v4
         with: {distribution: temurin, java-version: "25"}
       - uses: actions/setup-go@v5
-        with: {go-version-file: testing/oracle/go.mod, cache: false}
+        with: {go-version-file: testing/kit/oracle/go.mod, cache: false}
       - uses: mamba-org/setup-micromamba@v2
         with: {init-shell: none}
       # The downloads belong to root, whose home the action cannot read, so it caches an archive of them.

@@ -4,7 +4,7 @@
 # package_modules ARGUMENT…: packages the published modules of the current folder.
 package_modules() {
   maven -Dmaven.test.skip -Dspotless.check.skip -DskipErrorProne \
-    -pl etcdctl-j,etcdutl-j,testing/bom,testing/junit,testing/containers -am package "$@"
+    -pl etcdctl-j,etcdutl-j,testing/libraries/bom,testing/libraries/junit,testing/libraries/containers -am package "$@"
 }
 
 # source_files: prints the checkout's files that git does not ignore, each ended by a zero byte.
@@ -48,9 +48,9 @@ build_release() (
   # shellcheck disable=SC2154 # take_version sets it
   echo "commit=$commit" >>server/src/main/resources/dev/etcdj/server/cluster/version/version.properties
   find . -name pom.xml -exec sed -i "s|<version>$2-SNAPSHOT<|<version>$2<|" {} +
-  if [ -n "${PROJECT_URL:-}" ]; then sed -i "s|<etcdj.home>[^<]*|<etcdj.home>$PROJECT_URL|" pom.xml testing/bom/pom.xml; fi
+  if [ -n "${PROJECT_URL:-}" ]; then sed -i "s|<etcdj.home>[^<]*|<etcdj.home>$PROJECT_URL|" pom.xml testing/libraries/bom/pom.xml; fi
   if [ -n "$3" ]; then
-    (cd "$ROOT" && for classes in {*,testing/*}/target/classes; do
+    (cd "$ROOT" && for classes in {*,testing/*,testing/libraries/*}/target/classes; do
       [ ! -d "$classes" ] || cp -a --parents "$classes" "$1"
     done)
     options=(-Dmaven.main.skip)
@@ -63,7 +63,7 @@ build_release() (
 stage_artifacts() {
   local sbom module artifact to file sum
   (cd "$1" && package_modules -Prelease -Dmaven.main.skip -Dmdep.skip)
-  for sbom in "$1"/{.,*,testing/*}/target/sbom.json; do
+  for sbom in "$1"/{.,*,testing/*,testing/libraries/*}/target/sbom.json; do
     module=${sbom%/target/*}
     artifact=$(jq -r .metadata.component.name "$sbom")
     to=$3/dev/etcdj/$artifact/$2

@@ -5,7 +5,7 @@ import (
 	"sync"
 	"time"
 
-	"dev.etcdj/testing/launch"
+	"dev.etcdj/testing/kit/launch"
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 )
 

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"time"
 
-	"dev.etcdj/testing/replay"
+	"dev.etcdj/testing/kit/replay"
 )
 
 // capacity is the result of one search on one cluster.

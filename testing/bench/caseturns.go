@@ -7,8 +7,8 @@ import (
 	"os"
 	"time"
 
-	"dev.etcdj/testing/launch"
-	"dev.etcdj/testing/replay"
+	"dev.etcdj/testing/kit/launch"
+	"dev.etcdj/testing/kit/replay"
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 )

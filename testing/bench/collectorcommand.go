@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"strings"
 
-	"dev.etcdj/testing/verdict"
+	"dev.etcdj/testing/kit/verdict"
 	clientv3 "go.etcd.io/etcd/client/v3"
 )
 

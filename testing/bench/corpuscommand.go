@@ -11,8 +11,8 @@ import (
 	"path/filepath"
 	"time"
 
-	"dev.etcdj/testing/launch"
-	"dev.etcdj/testing/replay/corpus"
+	"dev.etcdj/testing/kit/launch"
+	"dev.etcdj/testing/kit/replay/corpus"
 	clientv3 "go.etcd.io/etcd/client/v3"
 )
 
@@ -20,7 +20,7 @@ import (
 func corpusCommand(args []string) error {
 	flags := flag.NewFlagSet("testing/bench/run corpus", flag.ExitOnError)
 	program := flags.String("apiserver", "kube-apiserver", "the kube-apiserver `program`")
-	out := flags.String("out", "testing/replay/corpus/objects.tar.gz", "`file` to write")
+	out := flags.String("out", "testing/kit/replay/corpus/objects.tar.gz", "`file` to write")
 	basePort := flags.Int("base-port", 26000, "first of the three ports used")
 	flags.Parse(args)
 	etcd := os.Getenv("ETCDJ_BENCH_ETCD")

@@ -9,7 +9,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"dev.etcdj/testing/verdict"
+	"dev.etcdj/testing/kit/verdict"
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"go.uber.org/zap"
 )

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"dev.etcdj/testing/verdict"
+	"dev.etcdj/testing/kit/verdict"
 )
 
 type distanceOptions struct {

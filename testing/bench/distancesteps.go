@@ -12,8 +12,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"dev.etcdj/testing/launch"
-	"dev.etcdj/testing/link"
+	"dev.etcdj/testing/kit/launch"
+	"dev.etcdj/testing/kit/link"
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 )

@@ -14,7 +14,7 @@ import (
 	"syscall"
 	"time"
 
-	"dev.etcdj/testing/launch"
+	"dev.etcdj/testing/kit/launch"
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 )
 

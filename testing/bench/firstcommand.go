@@ -9,8 +9,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"dev.etcdj/testing/launch"
-	"dev.etcdj/testing/verdict"
+	"dev.etcdj/testing/kit/launch"
+	"dev.etcdj/testing/kit/verdict"
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"go.uber.org/zap"
 )

@@ -3,7 +3,7 @@ package main
 import (
 	"slices"
 
-	"dev.etcdj/testing/verdict"
+	"dev.etcdj/testing/kit/verdict"
 )
 
 // freshCommand plays the replay on clusters that have just started. The store is small, because a

@@ -7,8 +7,8 @@ import (
 	"math/rand/v2"
 	"time"
 
-	"dev.etcdj/testing/launch"
-	"dev.etcdj/testing/verdict"
+	"dev.etcdj/testing/kit/launch"
+	"dev.etcdj/testing/kit/verdict"
 	clientv3 "go.etcd.io/etcd/client/v3"
 )
 

@@ -13,9 +13,9 @@ import (
 	"syscall"
 	"time"
 
-	"dev.etcdj/testing/launch"
-	"dev.etcdj/testing/replay"
-	"dev.etcdj/testing/replay/corpus"
+	"dev.etcdj/testing/kit/launch"
+	"dev.etcdj/testing/kit/replay"
+	"dev.etcdj/testing/kit/replay/corpus"
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"go.uber.org/zap"

@@ -13,8 +13,8 @@ import (
 	"strings"
 	"time"
 
-	"dev.etcdj/testing/launch"
-	"dev.etcdj/testing/replay"
+	"dev.etcdj/testing/kit/launch"
+	"dev.etcdj/testing/kit/replay"
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	clientv3 "go.etcd.io/etcd/client/v3"

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"time"
 
-	"dev.etcdj/testing/link"
+	"dev.etcdj/testing/kit/link"
 )
 
 // A site's hosts file resolves the names of its own members to nearAddress, where they listen, and those of the

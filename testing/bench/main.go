@@ -18,8 +18,8 @@ import (
 	"time"
 
 	"dev.etcdj/testing/bench/neighbour"
-	"dev.etcdj/testing/launch"
-	"dev.etcdj/testing/verdict"
+	"dev.etcdj/testing/kit/launch"
+	"dev.etcdj/testing/kit/verdict"
 )
 
 const (
@@ -130,7 +130,7 @@ const usage = `usage: testing/bench/run replay [flags]       the load of a Kuber
        testing/bench/run corpus [flags]       records the replay's values from a kube-apiserver
        testing/bench/run [flags]              the cases below
 
-Each command lists its flags with --help. testing/checks/run has the suites that check correctness.
+Each command lists its flags with --help. testing/robustness/checks/run has the suites that check correctness.
 `
 
 func parse() (o options, err error) {

@@ -11,7 +11,7 @@ import (
 	"time"
 	"unsafe"
 
-	"dev.etcdj/testing/launch"
+	"dev.etcdj/testing/kit/launch"
 	"golang.org/x/sys/unix"
 )
 

@@ -9,8 +9,8 @@ import (
 	"strings"
 
 	"dev.etcdj/testing/bench/neighbour"
-	"dev.etcdj/testing/launch"
-	"dev.etcdj/testing/verdict"
+	"dev.etcdj/testing/kit/launch"
+	"dev.etcdj/testing/kit/verdict"
 )
 
 const (

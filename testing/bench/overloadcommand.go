@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"slices"
 
-	"dev.etcdj/testing/replay"
-	"dev.etcdj/testing/verdict"
+	"dev.etcdj/testing/kit/replay"
+	"dev.etcdj/testing/kit/verdict"
 )
 
 // overloadCommand plays the replay alone on one warm cluster, at twice its capacity. The capacity is

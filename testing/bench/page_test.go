@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"dev.etcdj/testing/replay"
+	"dev.etcdj/testing/kit/replay"
 )
 
 func TestOnlyTheNamedSectionIsReplaced(t *testing.T) {

@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"dev.etcdj/testing/replay"
+	"dev.etcdj/testing/kit/replay"
 )
 
 func itself(v float64) float64 { return v }

@@ -12,8 +12,8 @@ import (
 	"syscall"
 	"time"
 
-	"dev.etcdj/testing/launch"
-	"dev.etcdj/testing/verdict"
+	"dev.etcdj/testing/kit/launch"
+	"dev.etcdj/testing/kit/verdict"
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 )
 

@@ -10,9 +10,9 @@ import (
 	"strings"
 	"time"
 
-	"dev.etcdj/testing/replay"
-	"dev.etcdj/testing/replay/corpus"
-	"dev.etcdj/testing/verdict"
+	"dev.etcdj/testing/kit/replay"
+	"dev.etcdj/testing/kit/replay/corpus"
+	"dev.etcdj/testing/kit/verdict"
 )
 
 // replayOptions are the command line of the Kubernetes replay.

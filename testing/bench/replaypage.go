@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"dev.etcdj/testing/replay"
+	"dev.etcdj/testing/kit/replay"
 )
 
 func (p played) failedRequests() int {

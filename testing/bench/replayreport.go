@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"dev.etcdj/testing/replay"
+	"dev.etcdj/testing/kit/replay"
 )
 
 func (p played) cpuPerWrite() float64 {

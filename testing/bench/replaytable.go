@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"dev.etcdj/testing/replay"
+	"dev.etcdj/testing/kit/replay"
 )
 
 // replayTable is the full output for the terminal. It has a column for each side and for each pair of sides.

@@ -8,7 +8,7 @@ import (
 	"os"
 	"time"
 
-	"dev.etcdj/testing/replay"
+	"dev.etcdj/testing/kit/replay"
 )
 
 // played is one turn of the replay on one side, with what the processes used after the turn's warm-up.

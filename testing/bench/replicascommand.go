@@ -9,8 +9,8 @@ import (
 	"syscall"
 	"time"
 
-	"dev.etcdj/testing/launch"
-	"dev.etcdj/testing/verdict"
+	"dev.etcdj/testing/kit/launch"
+	"dev.etcdj/testing/kit/verdict"
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	clientv3 "go.etcd.io/etcd/client/v3"

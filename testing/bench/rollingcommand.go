@@ -10,8 +10,8 @@ import (
 	"syscall"
 	"time"
 
-	"dev.etcdj/testing/launch"
-	"dev.etcdj/testing/verdict"
+	"dev.etcdj/testing/kit/launch"
+	"dev.etcdj/testing/kit/verdict"
 	clientv3 "go.etcd.io/etcd/client/v3"
 )
 

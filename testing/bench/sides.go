@@ -13,7 +13,7 @@ import (
 	"strings"
 	"time"
 
-	"dev.etcdj/testing/launch"
+	"dev.etcdj/testing/kit/launch"
 )
 
 // setup is the part of the command line that all comparisons share.

@@ -10,7 +10,7 @@ import (
 	"path/filepath"
 	"time"
 
-	"dev.etcdj/testing/launch"
+	"dev.etcdj/testing/kit/launch"
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 )
 

@@ -6,7 +6,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"dev.etcdj/testing/launch"
+	"dev.etcdj/testing/kit/launch"
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"golang.org/x/sync/errgroup"
 	"google.golang.org/grpc/codes"

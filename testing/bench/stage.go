@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"dev.etcdj/testing/replay"
+	"dev.etcdj/testing/kit/replay"
 )
 
 // stage is a running cluster with a control plane, on which a command plays several rounds.

@@ -9,8 +9,8 @@ import (
 	"syscall"
 	"time"
 
-	"dev.etcdj/testing/launch"
-	"dev.etcdj/testing/replay"
+	"dev.etcdj/testing/kit/launch"
+	"dev.etcdj/testing/kit/replay"
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"golang.org/x/sync/errgroup"
 	"google.golang.org/grpc"

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"dev.etcdj/testing/launch"
+	"dev.etcdj/testing/kit/launch"
 )
 
 // Usage is what servers have used up since they started, or, as a difference, meanwhile.

@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"slices"
 
-	"dev.etcdj/testing/replay"
-	"dev.etcdj/testing/verdict"
+	"dev.etcdj/testing/kit/replay"
+	"dev.etcdj/testing/kit/verdict"
 )
 
 // rounds are the results of one setting. A condition holds only if it holds in each of them.

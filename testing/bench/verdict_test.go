@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"dev.etcdj/testing/bench/neighbour"
-	"dev.etcdj/testing/replay"
-	"dev.etcdj/testing/verdict"
+	"dev.etcdj/testing/kit/replay"
+	"dev.etcdj/testing/kit/verdict"
 )
 
 // Each case spoils one thing in the last of three good rounds, and exactly that check must fail.

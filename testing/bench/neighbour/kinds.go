@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"io"
 
-	"dev.etcdj/testing/replay/corpus"
+	"dev.etcdj/testing/kit/replay/corpus"
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	clientv3 "go.etcd.io/etcd/client/v3"
 )

@@ -17,7 +17,7 @@ import (
 	"syscall"
 	"time"
 
-	"dev.etcdj/testing/launch"
+	"dev.etcdj/testing/kit/launch"
 	"dev.etcdj/testing/robustness/nemesis/check"
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"go.uber.org/zap"

@@ -11,7 +11,7 @@ import (
 	"syscall"
 	"time"
 
-	"dev.etcdj/testing/launch"
+	"dev.etcdj/testing/kit/launch"
 	clientv3 "go.etcd.io/etcd/client/v3"
 )
 

@@ -66,7 +66,7 @@ func findPrograms(o *options) (*programs, error) {
 }
 
 func (p *programs) findEtcd(o *options) error {
-	build := filepath.Join(o.root, "testing/oracle/build")
+	build := filepath.Join(o.root, "testing/kit/oracle/build")
 	folder, err := printedBy(build)
 	p.Server, p.Utility = filepath.Join(folder, "etcd"), filepath.Join(folder, "etcdutl")
 	if err == nil && o.includes(upgrade) {
@@ -85,7 +85,7 @@ func (p *programs) findOurs(o *options) error {
 		}
 	}
 	if o.etcdMembers > 0 {
-		folder, err := printedBy(filepath.Join(o.root, "testing/oracle/build"))
+		folder, err := printedBy(filepath.Join(o.root, "testing/kit/oracle/build"))
 		if err != nil {
 			return err
 		}
@@ -99,7 +99,7 @@ func (p *programs) findOurs(o *options) error {
 
 // findContestants leaves out the release if etcd is under test, unless the options name one.
 func (p *programs) findContestants(o *options) error {
-	folder, err := printedBy(filepath.Join(o.root, "testing/oracle/build"))
+	folder, err := printedBy(filepath.Join(o.root, "testing/kit/oracle/build"))
 	if err != nil {
 		return err
 	}

@@ -3,7 +3,7 @@ package main
 import (
 	"net"
 
-	"dev.etcdj/testing/link"
+	"dev.etcdj/testing/kit/link"
 )
 
 // proxiedAddress is where a member behind a proxy listens for its peers, in its own namespace.

@@ -9,7 +9,7 @@ import (
 	"path/filepath"
 	"strings"
 
-	"dev.etcdj/testing/launch"
+	"dev.etcdj/testing/kit/launch"
 )
 
 const (

@@ -7,7 +7,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"dev.etcdj/testing/link"
+	"dev.etcdj/testing/kit/link"
 )
 
 const balancerDialTimeout = time.Second

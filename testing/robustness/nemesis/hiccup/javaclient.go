@@ -12,7 +12,7 @@ import (
 	"sync"
 	"syscall"
 
-	"dev.etcdj/testing/launch"
+	"dev.etcdj/testing/kit/launch"
 )
 
 // JVM runs Java clients. Clients.java describes the lines that it reads and writes. Its methods may be

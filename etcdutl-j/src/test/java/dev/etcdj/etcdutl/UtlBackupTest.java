@@ -26,7 +26,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /// Guarantees: a backup of any format can be restored to any point, and damage is named with the
-/// last point that can be reached. `testing/formats/make-backup` made the fixtures, and printed
+/// last point that can be reached. `testing/kit/formats/make-backup` made the fixtures, and printed
 /// their hashes.
 class UtlBackupTest {
   private static final Path FIXTURES = Path.of("src/test/resources/dev/etcdj/etcdutl");

@@ -21,7 +21,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /// Guarantee: `undo` refuses flags that it would have to ignore, before it connects.
-/// `testing/tools/undo` runs the command against clusters.
+/// `testing/operations/undo` runs the command against clusters.
 class UtlUndoTest {
   @ParameterizedTest
   @CsvSource({

@@ -11,7 +11,7 @@ import java.util.Set;
 import org.junit.jupiter.api.Test;
 
 /// Guarantee: the store has the nodes that etcd 3.6 writes for the same membership. Source: its
-/// `RaftCluster.Store`. `testing/checks/run swap` lets real etcd 3.6 read one.
+/// `RaftCluster.Store`. `testing/robustness/checks/run swap` lets real etcd 3.6 read one.
 class V2StoreTest {
   @Test
   void holdsMembersRemovedIdsAndTheVersion() {

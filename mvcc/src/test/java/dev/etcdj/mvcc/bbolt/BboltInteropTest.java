@@ -18,8 +18,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Files of ours pass bbolt's own consistency check and read the same there, and files it wrote,
-/// with and without a freelist, read the same here. Method: `testing/interop-go/bboltcheck`.
-/// `-Detcdutl=FILE` adds etcd's own snapshot status. Run with `-Dgroups=interop -DexcludedGroups=`.
+/// with and without a freelist, read the same here. Method:
+/// `testing/conformance/interop-go/bboltcheck`. `-Detcdutl=FILE` adds etcd's own snapshot status.
+/// Run with `-Dgroups=interop -DexcludedGroups=`.
 @Tag("interop")
 @NullUnmarked
 class BboltInteropTest {

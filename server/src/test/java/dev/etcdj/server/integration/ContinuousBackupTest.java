@@ -47,8 +47,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Guarantee: a member that stops leaves all its writes in the backup, and a member restored from
-/// it has the same keys, history, leases and users. `testing/checks/run disaster` tests S3 and
-/// kills.
+/// it has the same keys, history, leases and users. `testing/robustness/checks/run disaster` tests
+/// S3 and kills.
 class ContinuousBackupTest {
   private static final ByteString KEY = ByteString.copyFromUtf8("k");
 

@@ -50,7 +50,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /// Guarantee: a data directory of each released store format opens with all that it holds, takes a
 /// write, opens again, and holds the same after a defragmentation has converted it.
 ///
-/// Method: directories that the releases wrote, by `testing/formats/make`. Each has a compacted
+/// Method: directories that the releases wrote, by `testing/kit/formats/make`. Each has a compacted
 /// history, leases, a raft snapshot, and writes that are in the WAL only; from format 2 on, users.
 /// Expectation: the responses of the release that wrote the directory.
 final class StoreFormatsTest {

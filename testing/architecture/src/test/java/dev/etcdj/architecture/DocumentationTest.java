@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Guarantee: what the pages point at exists: files, headings, classes and their members, flags,
-/// metrics and alerts. `testing/docs/documentation` runs the pages' commands.
+/// metrics and alerts. `testing/architecture/docs/documentation` runs the pages' commands.
 class DocumentationTest {
   private static final Path ROOT = Path.of("../..");
   private static final Path DOCS = ROOT.resolve("docs");
@@ -70,7 +70,8 @@ class DocumentationTest {
         Files.readString(release.resolve(linksOnlyToPages)));
   }
 
-  /// A page has the commands that a person types. `testing/docs/documentation` does the waiting.
+  /// A page has the commands that a person types. `testing/architecture/docs/documentation` does
+  /// the waiting.
   @Test
   void noCommandWaitsInALoop() throws IOException {
     Set<String> loops = new TreeSet<>();

@@ -52,7 +52,7 @@ final class EtcdProcess extends Target {
   }
 
   /// The binary: the one named by the system property `oracle.etcd`, else what
-  /// `testing/oracle/build` has left in its cache folder.
+  /// `testing/kit/oracle/build` has left in its cache folder.
   static Optional<Path> binary() {
     String named = System.getProperty("oracle.etcd");
     if (named != null && !named.isEmpty()) {

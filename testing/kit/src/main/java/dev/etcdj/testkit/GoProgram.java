@@ -6,9 +6,9 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 
-/// A program of `testing/interop-go`, built and run with the machine's `go`.
+/// A program of `testing/conformance/interop-go`, built and run with the machine's `go`.
 public final class GoProgram {
-  private static final Path MODULE = Path.of("..", "testing", "interop-go");
+  private static final Path MODULE = Path.of("..", "testing", "conformance", "interop-go");
 
   private final Path binary;
 

@@ -33,8 +33,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Logs of ours and of etcd 3.7.5's own module read the same on both sides, and either side goes on
-/// where the other stopped. Method: `testing/interop-go/walcheck`, which also runs etcd's Verify.
-/// Run with `-Dgroups=interop -DexcludedGroups=`.
+/// where the other stopped. Method: `testing/conformance/interop-go/walcheck`, which also runs
+/// etcd's Verify. Run with `-Dgroups=interop -DexcludedGroups=`.
 @Tag("interop")
 class EtcdInteropTest {
   private static final WalConfig SMALL = new WalConfig(16_384, false, 0);

@@ -16,8 +16,9 @@ import org.junit.jupiter.api.io.TempDir;
 /// Guarantee: in each situation that the scripts of `raft` play, nodes of etcd's raft library
 /// store, apply and know what ours do.
 ///
-/// Method: `testing/interop-go/raftscripts` plays the same files to that library. Messages may
-/// differ: ours are made when they are fetched, so one often says what the library says in several.
+/// Method: `testing/conformance/interop-go/raftscripts` plays the same files to that library.
+/// Messages may differ: ours are made when they are fetched, so one often says what the library
+/// says in several.
 @Tag("interop")
 class RaftScriptsInteropTest {
   private static final Path SCRIPTS = Path.of("..", "raft", "src", "test", "resources", "testdata");

@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Our transport and etcd's own rafthttp 3.7.5 as peers: every channel in both directions. Needs
-/// Go; the other side is testing/interop-go/peer.
+/// Go; the other side is testing/conformance/interop-go/peer.
 @Tag("interop")
 @Timeout(120)
 class EtcdPeerInteropTest {

@@ -271,7 +271,7 @@ class HistoryRecorderTest {
     assertFalse(files.exists(FILE.getParent()));
   }
 
-  /// `testing/formats/make-release` made the fixture.
+  /// `testing/kit/formats/make-release` made the fixture.
   @Test
   void theFileOfRelease030StillOpens() throws Exception {
     start();
