@@ -20,7 +20,7 @@ final class MovedCommands {
 
   private MovedCommands() {}
 
-  /// `UtlHintsTest` keeps this list complete.
+  /// `EtcdutlHintsTest` keeps this list complete.
   static CommandSet offlineTool() {
     List<String> names = new ArrayList<>(new TreeSet<>(IN_ETCDUTL));
     names.addAll(List.of("hashkv", "recover-quorum", "refetch", "set-aside", "undo", "unfence"));

@@ -1,9 +1,14 @@
 package dev.etcdj.etcdutl;
 
+import static dev.etcdj.etcdutl.OfflineCommands.TABLE;
+import static dev.etcdj.etcdutl.OfflineCommands.WORDS;
+
 import dev.etcdj.etcdctl.console.Failure;
 import dev.etcdj.etcdctl.console.StandardStream;
 import dev.etcdj.etcdctl.flags.Arguments;
-import dev.etcdj.etcdctl.flags.FlagParser;
+import dev.etcdj.etcdutl.command.CommandContext;
+import dev.etcdj.etcdutl.command.OfflineCommand;
+import dev.etcdj.etcdutl.command.member.SwapCheckCommand;
 import dev.etcdj.etcdutl.offline.NewFileOwner;
 import dev.etcdj.proto.host.ProgramName;
 import dev.etcdj.server.config.ConfigException;
@@ -80,32 +85,34 @@ public final class Etcdutl {
   }
 
   private int execute(List<String> line) throws Exception {
-    UtlSpec spec = UtlCommandTree.take(line);
-    if (spec.equals(UtlCheck.SPEC)) {
-      UtlCheck.separateMemberFlags(line);
+    String name = WORDS.take(line);
+    OfflineCommand command = TABLE.command(name);
+    if (SwapCheckCommand.COMMAND.name().equals(name)) {
+      SwapCheckCommand.separateMemberFlags(line);
     }
-    FlagParser parser = new FlagParser(spec.with(UtlRoot.FLAGS).flags());
+    int word = WORDS.nextWord(name, line);
+    if (command == null && word >= 0) {
+      return refuse(
+          WORDS.unknown(TABLE.program(), name, line.get(word)),
+          "Run '" + TABLE.path(name) + " --help' for usage.");
+    }
     Arguments arguments;
-    UtlCommand command;
     try {
-      int word = UtlCommandTree.WORDS.nextWord(spec.name(), line);
-      boolean isGroup = spec.factory() == null;
-      if (isGroup && word >= 0) {
-        return refuse(
-            UtlCommandTree.WORDS.unknown(UtlUsage.program(), spec.name(), line.get(word)),
-            "Run '" + UtlUsage.path(spec) + " --help' for usage.");
+      arguments = WORDS.parse(name, line);
+      if (arguments.is("help")) {
+        out.print(UsageText.of(TABLE, name));
+        return 0;
       }
-      arguments = parser.parse(line);
-      if (isGroup && !arguments.is("help")) {
-        return refuse("no command was given", UtlUsage.of(spec));
+      if (command == null) {
+        throw new Failure(Failure.ERROR, "no command was given");
       }
-      command = spec.command(arguments);
+      command.check().accept(arguments);
     } catch (Failure failure) {
-      return refuse(failure.text(), UtlUsage.of(spec));
+      return refuse(failure.text(), UsageText.of(TABLE, name));
     }
     try (var _ = new NewFileOwner(arguments.given().getOrDefault("data-dir", ""));
         var _ = new NewFileOwner(arguments.given().getOrDefault("wal-dir", ""))) {
-      command.run(new UtlRoot(out, err, arguments));
+      command.action().run(arguments, new CommandContext(out, err, arguments));
     }
     return 0;
   }

@@ -1,9 +1,8 @@
-/// The command line of `etcdutl-j`: etcdutl's commands, flags, texts and exit codes over what
-/// [dev.etcdj.etcdutl.offline] and [dev.etcdj.etcdutl.undo] do.
+/// The command line of `etcdutl-j`: finds the command, prints its help, and gives the exit status.
 ///
-/// Read in this order: [Etcdutl] (a command line in, an exit status out), [UtlCommandTree],
-/// [UtlCommands] and [UtlRestore] (the commands, each with its [UtlSpec]), [UtlUsage] and
-/// [UtlPrinter] (the output). [dev.etcdj.etcdctl.flags] parses the command line.
+/// Read in this order: [Etcdutl] (a command line in, an exit status out), [OfflineCommands] (the
+/// table), [UsageText]. [dev.etcdj.etcdctl.flags] parses the command line. The commands are under
+/// [dev.etcdj.etcdutl.command], and `offline` and `undo` do their work.
 @NullMarked
 package dev.etcdj.etcdutl;
 

@@ -34,6 +34,13 @@ public final class Failure extends RuntimeException {
     this.exitCode = exitCode;
   }
 
+  /// Ends the command with [#BAD_ARGS] and the text `otherwise`, unless the condition holds.
+  public static void require(boolean holds, String otherwise) {
+    if (!holds) {
+      throw new Failure(BAD_ARGS, otherwise);
+    }
+  }
+
   /// Status that the process ends with.
   public int exitCode() {
     return exitCode;

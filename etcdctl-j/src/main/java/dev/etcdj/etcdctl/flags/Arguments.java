@@ -5,6 +5,7 @@ import dev.etcdj.etcdctl.text.GoText;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /// A parsed command line: what was given, flags by name, and the rest in order.
 ///
@@ -39,6 +40,11 @@ public record Arguments(
   /// The flag's value as a path.
   public Path path(String name) {
     return Path.of(text(name));
+  }
+
+  /// The flag's value as a path, or null if it is empty.
+  public @Nullable Path pathOrNull(String name) {
+    return text(name).isEmpty() ? null : path(name);
   }
 
   /// The value of a switch.

@@ -119,6 +119,15 @@ public record CommandWords(
     return -1;
   }
 
+  /// Parses the arguments of the command or group `name`, from which [#take] has removed the words.
+  ///
+  /// @throws Failure with pflag's own words
+  public Arguments parse(String name, List<String> args) {
+    List<Flag> known = new ArrayList<>(ownFlags.apply(name));
+    known.addAll(flags);
+    return new FlagParser(known).parse(args);
+  }
+
   /// Returns Cobra's error for a `word` that is no command of `group`, with similar commands.
   public String unknown(String program, String group, String word) {
     List<String> similar =

@@ -19,6 +19,8 @@ import picocli.CommandLine.Model.PositionalParamSpec;
 /// @param groups the summary of each group of commands, by name
 public record CompletionScripts(
     String program, List<Flag> globalFlags, Map<String, String> groups, List<Entry> commands) {
+  static final List<String> SHELLS = List.of("bash", "zsh", "fish", "powershell");
+
   /// A command.
   ///
   /// @param name one word, or a group's name and one word
@@ -26,15 +28,21 @@ public record CompletionScripts(
   public record Entry(String name, String summary, List<Flag> flags, boolean takesFile) {}
 
   /// @throws Failure if there is no script for `shell`
+  public static void requireShell(String program, String shell) {
+    if (!SHELLS.contains(shell)) {
+      throw new Failure(
+          Failure.ERROR,
+          "invalid argument %s for \"%s completion\"".formatted(GoText.quote(shell), program));
+    }
+  }
+
+  /// @throws Failure if there is no script for `shell`
   public String of(String shell) {
+    requireShell(program, shell);
     return switch (shell) {
-      case "bash", "zsh" -> bash();
       case "fish" -> String.join("\n", fish()) + "\n";
       case "powershell" -> PowerShellCompletion.script(this);
-      default ->
-          throw new Failure(
-              Failure.ERROR,
-              "invalid argument %s for \"%s completion\"".formatted(GoText.quote(shell), program));
+      default -> bash();
     };
   }
 

@@ -370,7 +370,7 @@ class ArchitectureTest {
           .that()
           .resideInAPackage("dev.etcdj.etcdutl..")
           .and()
-          .haveNameNotMatching(".*\\.(undo\\.|UtlUndo|UtlConnection).*")
+          .resideOutsideOfPackage("..undo..")
           .should()
           .dependOnClassesThat()
           .resideInAPackage("dev.etcdj.client..");
