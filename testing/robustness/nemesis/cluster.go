@@ -216,7 +216,7 @@ func (c *cluster) flags(m *member) []string {
 		return append(flags, "--enable-pprof")
 	}
 	flags = append(flags, "--memory-limit="+c.options.memoryLimit)
-	if c.options.leaseReads && m.program != c.programs.Release {
+	if c.options.leaseReads {
 		flags = append(flags, "--enable-lease-read")
 	}
 	if m.name != restoredName && c.isOurs() {
@@ -232,10 +232,8 @@ func (c *cluster) environment(m *member, temporary string) []string {
 	}
 	environment := []string{"ETCDJ_JAVA_OPTIONS=-XX:+PrintClassHistogram -Djava.io.tmpdir=" + temporary + " " +
 		os.Getenv("ETCDJ_JAVA_OPTIONS")}
-	// A run trains no start cache. The release's launcher knows no other way to say so.
-	if m.program == c.programs.Release {
-		environment = append(environment, "ETCDJ_START_CACHE=off")
-	} else if os.Getenv("ETCDJ_START_CACHE") != "off" {
+	// A run trains no start cache.
+	if os.Getenv("ETCDJ_START_CACHE") != "off" {
 		environment = append(environment, "ETCDJ_START_CACHE=read")
 	}
 	return append(environment, m.clockEnvironment()...)

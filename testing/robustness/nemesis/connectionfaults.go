@@ -35,7 +35,7 @@ func (n *nemesis) resetPeers(f fault, members []*member) (bool, error) {
 			dials = append(dials, oneOf(random, cutLinks(members[0].address, []string{peer})...)+" tcp flags & (syn | ack) == syn")
 		}
 	}
-	n.writeOnce(connectionFaultRate, f.lasts)
+	n.recorder.WriteOnce(connectionFaultRate, f.lasts)
 	var sweepErr error
 	hadEffect, err := n.filterDuring(f, append(randomResets(random, links), withAction(dials, drop)...), func() {
 		for start := time.Now(); sweepErr == nil && time.Since(start) < f.lasts; {
@@ -74,7 +74,7 @@ func (n *nemesis) resetClients(f fault, members []*member) (bool, error) {
 	for _, m := range members {
 		links = append(links, cutClients(m.address)...)
 	}
-	n.writeOnce(connectionFaultRate, f.lasts)
+	n.recorder.WriteOnce(connectionFaultRate, f.lasts)
 	return n.filter(f, randomResets(f.random(), links))
 }
 
@@ -89,7 +89,7 @@ func randomResets(random *rand.Rand, links []string) []string {
 // connections. Both ends learn of it at once, and idle connections are hit too.
 func (n *nemesis) disconnect(f fault, members []*member) (bool, error) {
 	m, random, count := members[0], f.random(), 0
-	n.writeOnce(connectionFaultRate, f.lasts)
+	n.recorder.WriteOnce(connectionFaultRate, f.lasts)
 	for start := time.Now(); time.Since(start) < f.lasts; time.Sleep(between(random, 0, maxResetPause)) {
 		filter := peerConnections
 		if random.IntN(6) > 0 {

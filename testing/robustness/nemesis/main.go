@@ -145,8 +145,7 @@ func parseOptions(arguments []string) (*options, error) {
 	}
 	switch *faults {
 	case "all":
-		// The release has no replicas.
-		o.faults = slices.DeleteFunc(kindNames(), func(name string) bool { return name == upgrade && o.replicas > 0 })
+		o.faults = kindNames()
 	case "none":
 	default:
 		o.faults = strings.Split(*faults, ",")

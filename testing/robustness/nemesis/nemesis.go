@@ -25,9 +25,8 @@ type nemesis struct {
 	cluster  *cluster
 	logf     func(string, ...any)
 	recorder *history.Recorder
-	// upgraded is true, and prober may be set, once no member runs the release. Both change only between rounds.
-	upgraded bool
-	prober   *service.Prober
+	// prober is set before the first round. A planted fault and the hiccups have none.
+	prober *service.Prober
 	// replacing is held during a replacement, and taken before the member's lock.
 	replacing sync.Mutex
 
@@ -72,7 +71,7 @@ func (n *nemesis) play(f fault, spared int) error {
 	}
 	what := f.kind.name + " of " + strings.Join(names, " ")
 	n.logf("%s is due, for %v", what, f.lasts)
-	n.writeOnce(burstRate, burstLasts)
+	n.recorder.WriteOnce(burstRate, burstLasts)
 	time.Sleep(burstLead)
 	for _, m := range members {
 		defer n.impair(m, f.kind, what)()
@@ -91,13 +90,6 @@ func (n *nemesis) play(f fault, spared int) error {
 	defer n.mu.Unlock()
 	n.counts[f.kind.name]++
 	return nil
-}
-
-// writeOnce starts to put write-once keys, unless a member runs the release, which may apply them twice.
-func (n *nemesis) writeOnce(rate int, duration time.Duration) {
-	if n.upgraded {
-		n.recorder.WriteOnce(rate, duration)
-	}
 }
 
 // missingKinds returns the kinds that have had no effect yet. No round may be under way.

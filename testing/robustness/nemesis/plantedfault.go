@@ -41,7 +41,6 @@ func (p *programs) plant(o *options, folder string) error {
 func (r *run) playPlanted() {
 	bug, err := planted.Find(r.options.planted)
 	schedule, start := newSchedule(r.options), time.Now()
-	r.nemesis.upgraded = true
 	var result check.Result
 	for err == nil && !errors.Is(result.Err, history.ErrViolation) && time.Since(start) < r.options.duration {
 		f := schedule.planAlone(kindNamed(bug.Trigger))

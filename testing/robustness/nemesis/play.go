@@ -114,11 +114,9 @@ func (r *run) start() error {
 	return err
 }
 
-// startAfterUpgrades starts the clients of the checks that the release need not pass.
-func (r *run) startAfterUpgrades() (err error) {
-	n := r.nemesis
-	n.upgraded = true
-	n.writeOnce(burstRate, burstLasts)
+// startProbes starts the write-once keys and the clients of the service check.
+func (r *run) startProbes() (err error) {
+	r.recorder.WriteOnce(burstRate, burstLasts)
 	pids := func() (pids []int) {
 		for _, m := range r.cluster.voters() {
 			pids = append(pids, m.current().PID)
@@ -129,7 +127,7 @@ func (r *run) startAfterUpgrades() (err error) {
 	connect := func(ctx context.Context) (*clientv3.Client, error) {
 		return r.recorder.NewClient(ctx, clientURLs(r.cluster.voters()))
 	}
-	n.prober, err = service.Start(pids, connect, r.logf)
+	r.nemesis.prober, err = service.Start(pids, connect, r.logf)
 	return err
 }
 
@@ -152,18 +150,14 @@ func (r *run) playRounds() bool {
 		lacking := o.duration >= fullRun && len(r.nemesis.missingKinds()) > 0 || isLong && len(r.monitor.series) < minGrowthSamples
 		return elapsed < o.duration || schedule.rounds < minRounds || lacking && elapsed < o.duration+fullRun
 	}
-	var serviceErr, agreementErr, sampleErr error
+	serviceErr := r.startProbes()
+	var agreementErr, sampleErr error
 	var audit check.Result
 	rounds, leaseReads := 0, 0.0
 	for ; serviceErr == nil && agreementErr == nil && unfinished(); rounds++ {
 		spared := -1
 		if isLong && time.Since(start) > o.duration/3 {
 			spared = watched
-		}
-		if len(schedule.upgrades) == 0 && !r.nemesis.upgraded {
-			if serviceErr = r.startAfterUpgrades(); serviceErr != nil {
-				break
-			}
 		}
 		r.logf("round %d begins", rounds+1)
 		round := schedule.nextRound()
@@ -176,9 +170,7 @@ func (r *run) playRounds() bool {
 		if serviceErr != nil {
 			break
 		}
-		if r.nemesis.upgraded {
-			audit = r.auditWriteOnce()
-		}
+		audit = r.auditWriteOnce()
 		if o.leaseReads {
 			leaseReads = max(leaseReads, r.cluster.leaseReads())
 		}

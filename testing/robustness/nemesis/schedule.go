@@ -68,9 +68,6 @@ var kinds = []kind{
 // aloneKinds are played alone, in this order.
 var aloneKinds = []string{fullDisk, stalledDisk, partition, kill, oneWay, pause, unplug, slowDisk}
 
-// afterUpgradeKinds wait until no member runs the release. Up to 0.3.0, they make it apply writes twice.
-var afterUpgradeKinds = []string{peerReset, disconnect}
-
 func kindNamed(name string) *kind { return &kinds[slices.Index(kindNames(), name)] }
 
 func kindNames() []string {
@@ -178,7 +175,7 @@ func (s *schedule) shuffled(cards []*kind) []*kind {
 
 func (s *schedule) nextRound() []fault {
 	if len(s.upgrades) > 0 {
-		round := append(s.deal(afterUpgradeKinds), s.upgrades[0]...)
+		round := append(s.deal(), s.upgrades[0]...)
 		s.upgrades = s.upgrades[1:]
 		return round
 	}
@@ -191,7 +188,7 @@ func (s *schedule) nextRound() []fault {
 	case place == networkRound && s.options.includes(peerReset):
 		return s.planBadNetwork()
 	default:
-		return s.deal(nil)
+		return s.deal()
 	}
 }
 
@@ -207,16 +204,13 @@ func (s *schedule) planBadNetwork() []fault {
 	return round
 }
 
-// deal plans overlapping faults. It leaves the cards of the withheld kinds at the top of the deck.
-func (s *schedule) deal(withheld []string) (round []fault) {
+// deal plans overlapping faults.
+func (s *schedule) deal() (round []fault) {
 	for range min(faultsPerRound, len(s.cards)) {
 		if len(s.deck) == 0 {
 			s.deck = s.shuffled(s.cards)
 		}
-		if i := slices.IndexFunc(s.deck, func(k *kind) bool { return !slices.Contains(withheld, k.name) }); i >= 0 {
-			round = append(round, s.plan(s.deck[i]))
-			s.deck = slices.Delete(s.deck, i, i+1)
-		}
+		round, s.deck = append(round, s.plan(s.deck[0])), s.deck[1:]
 	}
 	return round
 }

@@ -12,16 +12,13 @@ func TestThreeRoundsHaveEveryKindAndUpgradeEachMember(t *testing.T) {
 		o := &options{seed: seed, members: 3 + int(seed%3), etcdMembers: int(seed % 2), faults: kindNames()}
 		s, again := newSchedule(o), newSchedule(o)
 		missing, upgraded := kindNames(), map[int]bool{}
-		for number := range 3 {
+		for range 3 {
 			round := s.nextRound()
 			if !reflect.DeepEqual(round, again.nextRound()) {
 				t.Fatalf("seed %d gives two schedules", seed)
 			}
 			for _, f := range round {
 				missing = slices.DeleteFunc(missing, func(name string) bool { return name == f.kind.name })
-				if number < upgradeRounds && slices.Contains(afterUpgradeKinds, f.kind.name) {
-					t.Fatalf("seed %d plays %s on the release", seed, f.kind.name)
-				}
 				if f.kind.name == upgrade {
 					upgraded[f.targets(o.members, 0, -1)[0]] = true
 				}
@@ -30,6 +27,21 @@ func TestThreeRoundsHaveEveryKindAndUpgradeEachMember(t *testing.T) {
 		if len(missing) > 0 || len(upgraded) != o.members-o.etcdMembers {
 			t.Fatalf("seed %d lacks %v and upgrades %v", seed, missing, upgraded)
 		}
+	}
+}
+
+func TestEveryKindCanMeetAnUpgrade(t *testing.T) {
+	missing := kindNames()
+	for seed := range int64(10) {
+		s := newSchedule(&options{seed: seed, members: 3, faults: kindNames()})
+		for range upgradeRounds {
+			for _, f := range s.nextRound() {
+				missing = slices.DeleteFunc(missing, func(name string) bool { return name == f.kind.name })
+			}
+		}
+	}
+	if len(missing) > 0 {
+		t.Errorf("no seed plays %v during the upgrade", missing)
 	}
 }
 
