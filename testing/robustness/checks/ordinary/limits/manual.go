@@ -12,7 +12,7 @@ import (
 )
 
 var (
-	// triedRules are the rules of docs/rules/limits.md that the checks reach.
+	// triedRules are the rules of testing/conformance/rules/limits.md that the checks reach.
 	triedRules = []int{1, 2, 4, 65, 96, 200}
 	// otherRules bound a time, or something that no request of a client can reach in 512 MiB.
 	otherRules = []int{3, 5, 6, 10, 12, 13, 14, 22, 23, 24, 27, 30, 31, 44, 45, 47, 49, 50, 51, 60}
@@ -38,7 +38,7 @@ var (
 func readManual(root string) (*manual, error) {
 	var problems []error
 	page := func(name string) string {
-		text, err := os.ReadFile(filepath.Join(root, "docs", name))
+		text, err := os.ReadFile(filepath.Join(root, name))
 		problems = append(problems, err)
 		return string(text)
 	}
@@ -50,9 +50,9 @@ func readManual(root string) (*manual, error) {
 		problems = append(problems, fmt.Errorf("the manual has no figure after %q", words))
 		return 0
 	}
-	rules := page("rules/limits.md")
+	rules := page("testing/conformance/rules/limits.md")
 	m := &manual{proposalBytes: after(rules, "An encoded proposal may have"), rows: map[string]bounds{},
-		headerBytes: after(page("divergence.md"), "Request metadata and")}
+		headerBytes: after(page("testing/conformance/differences.md"), "Request metadata and")}
 	m.messageBytes = m.proposalBytes + after(rules, "A received message may have LIM-1 plus")
 	for _, heading := range ruleHeading.FindAllStringSubmatch(rules, -1) {
 		if number, _ := strconv.Atoi(heading[1]); !slices.Contains(slices.Concat(triedRules, otherRules), number) {
@@ -60,7 +60,7 @@ func readManual(root string) (*manual, error) {
 		}
 	}
 
-	_, section, _ := strings.Cut(page("operating/sizing.md"), "\n## Limits\n")
+	_, section, _ := strings.Cut(page("docs/operating/sizing.md"), "\n## Limits\n")
 	section, _, _ = strings.Cut(section, "\n#")
 	for i, row := range tableRow.FindAllStringSubmatch(section, -1) {
 		name, stated := row[1], figures(row[2])

@@ -130,7 +130,7 @@ class RegistryDiscoveryTest {
     }
   }
 
-  /// CLUS-37, as docs/divergence.md has it.
+  /// CLUS-37, as testing/conformance/differences.md has it.
   @Test
   void aRegistryThatIsAwayIsAskedAgain() throws Exception {
     size("1");

@@ -18,8 +18,9 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/// Checks the citations in the tree against the rules that `docs/rules/*.md` state.
+/// Checks the citations in the tree against the rules that `testing/conformance/rules/*.md` state.
 final class RuleIndex {
+  private static final String FOLDER = "testing/conformance/rules";
   private static final String FAMILIES = "KV|WATCH|LEASE|CLUS|RAFT|MAINT|LIM|ERR|AUTH|CONC";
 
   private static final Pattern STATEMENT =
@@ -76,10 +77,10 @@ final class RuleIndex {
   /// The folder of the whole project.
   static Path root() throws IOException {
     Path root = Path.of("").toAbsolutePath();
-    while (!Files.exists(root.resolve("docs/rules"))) {
+    while (!Files.exists(root.resolve(FOLDER))) {
       root = root.getParent();
       if (root == null) {
-        throw new IOException("no docs/rules above " + Path.of("").toAbsolutePath());
+        throw new IOException("no " + FOLDER + " above " + Path.of("").toAbsolutePath());
       }
     }
     return root;
@@ -97,7 +98,7 @@ final class RuleIndex {
   }
 
   private void readStatements() throws IOException {
-    try (Stream<Path> pages = Files.list(root.resolve("docs/rules"))) {
+    try (Stream<Path> pages = Files.list(root.resolve(FOLDER))) {
       for (Path page : pages.sorted().toList()) {
         String name = page.getFileName().toString();
         if (!name.endsWith(".md") || name.equals("README.md")) {
@@ -109,10 +110,10 @@ final class RuleIndex {
         while (matcher.find()) {
           Id id = new Id(matcher.group(2), Integer.parseInt(matcher.group(3)));
           if (!rules.add(id)) {
-            problems.add("docs/rules/" + name + " states " + id + " a second time");
+            problems.add(FOLDER + "/" + name + " states " + id + " a second time");
           }
           if (!last.isEmpty() && (!id.family().equals(last) || id.number() < lastNumber)) {
-            problems.add("docs/rules/" + name + " has " + id + " out of order");
+            problems.add(FOLDER + "/" + name + " has " + id + " out of order");
           }
           last = id.family();
           lastNumber = id.number();
@@ -177,7 +178,7 @@ final class RuleIndex {
     Id last = to == null ? first : new Id(family, Integer.parseInt(to));
     for (Id end : new TreeSet<>(List.of(first, last))) {
       if (!rules.contains(end)) {
-        problems.add(file + " cites " + end + ", which docs/rules does not state");
+        problems.add(file + " cites " + end + ", which " + FOLDER + " does not state");
       }
     }
   }

@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import java.io.IOException;
 import org.junit.jupiter.api.Test;
 
-/// Guarantee: each rule that code, tests or pages cite is stated in `docs/rules`.
+/// Guarantee: each rule that code, tests or pages cite is stated in `testing/conformance/rules`.
 class RulesTest {
   @Test
   void everyCitedRuleIsStated() throws IOException {

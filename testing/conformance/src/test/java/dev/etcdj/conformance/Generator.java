@@ -40,7 +40,7 @@ final class Generator {
 
   /// Whether there are compactions. One at the very revision of a transaction that deletes from a
   /// key on and puts again loses that key in real etcd, which ends when it is read; so a program
-  /// has such transactions or compactions. See docs/divergence.md on KV-103.
+  /// has such transactions or compactions. See testing/conformance/differences.md on KV-103.
   private final boolean compacting;
 
   private int watchers;
@@ -118,7 +118,7 @@ final class Generator {
   }
 
   /// Mostly without what a stream refuses (KV-55). Never with a target and no order: real etcd then
-  /// sorts each chunk by itself, see docs/divergence.md.
+  /// sorts each chunk by itself, see testing/conformance/differences.md.
   private RangeRequest streamed(RangeRequest range) {
     RangeRequest.Builder streamed = range.toBuilder();
     if (range.getSortOrderValue() == 0) {
@@ -172,7 +172,7 @@ final class Generator {
       call(
           Verb.COMPACT,
           CompactionRequest.newBuilder()
-              // Compact(0) makes the hashes of the two differ, see docs/divergence.md on KV-110.
+              // Compact(0) makes the hashes of the two differ, see differences.md on KV-110.
               .setRevision(revision == 0 ? Revisions.fromCurrent(0) : revision)
               .setPhysical(hashes || requests.chance(0.3))
               .build());

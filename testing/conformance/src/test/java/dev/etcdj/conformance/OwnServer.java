@@ -22,7 +22,7 @@ final class OwnServer extends Target {
   }
 
   static OwnServer start(Listener listener, MemberSpec spec) throws Exception {
-    // Scripts compare every progress notification with etcd's (docs/divergence.md, WATCH-74).
+    // Scripts compare every progress notification with etcd's (differences.md, WATCH-74).
     spec.set(
         "--feature-gates=WatchProgressAfterReads=false,GRPCFastPath="
             + System.getProperty("fastPath", "true"));

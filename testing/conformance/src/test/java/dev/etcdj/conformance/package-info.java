@@ -27,9 +27,10 @@
 /// about the servers when the machine was busy or stood still, so a program that ran into one is
 /// played again.
 ///
-/// Not compared: cluster and member ids, terms, raft indexes, sizes; and what `docs/divergence.md`
-/// says differs on purpose. The properties `seed`, `ops`, `userOps`, `pairs`, `members`, `program`,
-/// `reports` and `files` steer a run; without a built oracle the tests are skipped.
+/// Not compared: cluster and member ids, terms, raft indexes, sizes; and what
+/// `testing/conformance/differences.md` says differs on purpose. The properties `seed`, `ops`,
+/// `userOps`, `pairs`, `members`, `program`, `reports` and `files` steer a run; without a built
+/// oracle the tests are skipped.
 @NullMarked
 package dev.etcdj.conformance;
 

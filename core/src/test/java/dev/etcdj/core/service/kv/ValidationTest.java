@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 /// Guarantees which requests are refused, with which error, and which one comes first. Source:
-/// docs/rules/kv.md; each row names its rule. Replay the random part with `-Dseed=`.
+/// testing/conformance/rules/kv.md; each row names its rule. Replay the random part with `-Dseed=`.
 class ValidationTest {
   private static @Nullable RpcError check(Runnable validation) {
     try {

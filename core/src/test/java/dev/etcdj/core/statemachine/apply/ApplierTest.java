@@ -41,8 +41,8 @@ import java.util.Random;
 import org.junit.jupiter.api.Test;
 
 /// Guarantees that entries take effect once, whatever crashes, and that no request stops the
-/// member. Source: RAFT-120..126, KV-120..126, docs/divergence.md on KV-77. Replay the
-/// random parts with `-Dseed=`.
+/// member. Source: RAFT-120..126, KV-120..126, testing/conformance/differences.md on KV-77. Replay
+/// the random parts with `-Dseed=`.
 class ApplierTest {
   private Machine machine = new Machine().bootstrap();
   private final List<ApplyResult> answers = new ArrayList<>();

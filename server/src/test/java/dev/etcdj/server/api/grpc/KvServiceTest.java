@@ -37,7 +37,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /// Guarantees the KV service's answers on the wire, field by field, as a client's generated code
-/// reads them. Source: docs/rules/kv.md.
+/// reads them. Source: testing/conformance/rules/kv.md.
 class KvServiceTest {
   private TestMember member;
   private KVGrpc.KVBlockingStub kv;

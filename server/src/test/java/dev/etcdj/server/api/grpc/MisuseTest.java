@@ -22,7 +22,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /// Guarantees an answer to calls that no client library makes, where a real 3.7.1 leaves some
-/// hanging (docs/divergence.md).
+/// hanging (testing/conformance/differences.md).
 class MisuseTest {
   private static final MethodDescriptor.Marshaller<byte[]> BYTES =
       new MethodDescriptor.Marshaller<>() {

@@ -40,8 +40,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/// Guarantees the streams and the lease calls on the wire. Source: docs/rules/watch.md
-/// and docs/rules/lease.md.
+/// Guarantees the streams and the lease calls on the wire. Source:
+/// testing/conformance/rules/watch.md and testing/conformance/rules/lease.md.
 class StreamsTest {
   private TestMember member;
   private KVGrpc.KVBlockingStub kv;

@@ -71,7 +71,7 @@ class MemberChangesTest {
     assertEquals(List.of("raft", "client"), told);
   }
 
-  /// CLUS-61, as docs/divergence.md has it.
+  /// CLUS-61, as testing/conformance/differences.md has it.
   @Test
   void aChangeThatIsLostTimesOut() {
     machine.history.changed(machine.raft.view());

@@ -124,7 +124,7 @@ class ConfigurationPageTest {
       case GRPC_FAST_PATH ->
           "The most frequent gRPC calls bypass grpc-java's server, which saves CPU time. Not in etcd.";
       case PROGRESS_AFTER_READS ->
-          "After a progress request, a stream gets [further notifications](divergence.md#watches). Not in etcd.";
+          "After a progress request, a stream gets [further notifications](divergence.md#gets-from-the-watch-cache). Not in etcd.";
     };
   }
 

@@ -28,7 +28,7 @@ class MetricsReferenceTest {
       What `/metrics` exports; [Monitoring](operating/monitoring.md) says how to use it.
 
       - `etcdj_*` are this server's own. The others have etcd's names and descriptions; see
-        [divergence.md](divergence.md#data) for those that measure something else here.
+        [divergence.md](divergence.md#metrics) for those that measure something else here.
       - A metric with labels appears with its first sample.
       - `grpc_server_handling_seconds` needs `--metrics=extensive`.
       - `etcdj_backup_*` need `--backup-url`.
