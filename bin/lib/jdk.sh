@@ -91,7 +91,7 @@ is_release() { [ -r "$ROOT/lib/server.jars" ]; }
 # take_version: sets $etcd_version, $own_version and $commit. A release names its commit; in a checkout git does.
 take_version() {
   local file=$ROOT/lib/version.properties key value
-  [ -r "$file" ] || file=$ROOT/server/src/main/resources/dev/etcdj/server/cluster/version/version.properties
+  [ -r "$file" ] || file=$ROOT/server/src/main/resources/dev/etcdj/server/config/version.properties
   etcd_version='' own_version='' commit=''
   [ ! -r "$file" ] || while IFS='=' read -r key value; do
     case $key in etcd) etcd_version=$value ;; etcd-j) own_version=$value ;; commit) commit=$value ;; esac

@@ -19,7 +19,7 @@ source_files() {
 # another. The poms of a checkout have it with the suffix -SNAPSHOT.
 agreed_version() {
   local version file found status=0
-  version=$(sed -n 's/^etcd-j=//p' "$ROOT/server/src/main/resources/dev/etcdj/server/cluster/version/version.properties")
+  version=$(sed -n 's/^etcd-j=//p' "$ROOT/server/src/main/resources/dev/etcdj/server/config/version.properties")
   while IFS= read -r -d '' file; do
     case /$file in
       /.ci/*) continue ;;
@@ -46,7 +46,7 @@ build_release() (
   cd "$1" || exit
   take_version
   # shellcheck disable=SC2154 # take_version sets it
-  echo "commit=$commit" >>server/src/main/resources/dev/etcdj/server/cluster/version/version.properties
+  echo "commit=$commit" >>server/src/main/resources/dev/etcdj/server/config/version.properties
   find . -name pom.xml -exec sed -i "s|<version>$2-SNAPSHOT<|<version>$2<|" {} +
   if [ -n "${PROJECT_URL:-}" ]; then sed -i "s|<etcdj.home>[^<]*|<etcdj.home>$PROJECT_URL|" pom.xml testing/libraries/bom/pom.xml; fi
   if [ -n "$3" ]; then

@@ -54,7 +54,7 @@ var Faults = []Fault{
 		Description: "a member sends a POST to its peer again after the connection broke",
 		Check:       history.AppliedOnce,
 		Trigger:     "peer-reset",
-		file:        "server/src/main/java/dev/etcdj/server/consensus/peer/PeerClient.java",
+		file:        "server/src/main/java/dev/etcdj/server/transport/peer/PeerClient.java",
 		original:    "boolean mayResend = isRepeatable() ||",
 		replacement: "boolean mayResend = true ||",
 	},

@@ -18,7 +18,7 @@ import dev.etcdj.etcdutl.command.store.OfflineDuCommand;
 import dev.etcdj.etcdutl.command.store.SnapshotRestoreCommand;
 import dev.etcdj.etcdutl.command.store.StoreCommands;
 import dev.etcdj.etcdutl.command.undo.UndoCommand;
-import dev.etcdj.server.cluster.version.Version;
+import dev.etcdj.server.config.Version;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.Map;

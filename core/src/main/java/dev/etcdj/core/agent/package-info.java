@@ -2,7 +2,7 @@
 ///
 /// Read in this order: [Agent] (one iteration of a loop), [AgentRunner] (runs an agent on its own
 /// thread), [Wakeup] (notifies an agent of new work), [ChainedAgent] (runs several agents on one
-/// thread under light load).
+/// thread under light load). [Poller] repeats a task that is no agent, because it may block.
 ///
 /// **An agent is a role, not a fixed thread.**
 ///

@@ -2,13 +2,13 @@ package dev.etcdj.etcdutl.offline;
 
 import dev.etcdj.mvcc.backend.LmdbBackend;
 import dev.etcdj.proto.check.StorageException;
-import dev.etcdj.server.autojoin.AutoJoinFiles;
-import dev.etcdj.server.autojoin.OperatorRequest;
 import dev.etcdj.server.durable.DataDir;
 import dev.etcdj.server.durable.Fence;
 import dev.etcdj.server.durable.MarkerFile;
 import dev.etcdj.server.durable.QuorumRecovery;
 import dev.etcdj.server.durable.StartException;
+import dev.etcdj.server.durable.joinfiles.AutoJoinFiles;
+import dev.etcdj.server.durable.joinfiles.OperatorRequest;
 import dev.etcdj.wal.io.RealFileStore;
 import java.io.IOException;
 import java.nio.file.Files;

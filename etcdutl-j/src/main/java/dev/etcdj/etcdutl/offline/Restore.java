@@ -1,11 +1,11 @@
 package dev.etcdj.etcdutl.offline;
 
-import dev.etcdj.server.autojoin.AutoJoinFiles;
 import dev.etcdj.server.config.ServerConfig;
 import dev.etcdj.server.durable.DataDir;
 import dev.etcdj.server.durable.InitialCluster;
 import dev.etcdj.server.durable.RestoredDataDir;
 import dev.etcdj.server.durable.StartException;
+import dev.etcdj.server.durable.joinfiles.AutoJoinFiles;
 import dev.etcdj.wal.Wal;
 import dev.etcdj.wal.io.FileStore;
 import dev.etcdj.wal.io.RealFileStore;

@@ -1,5 +1,6 @@
 package dev.etcdj.server.autojoin;
 
+import dev.etcdj.server.durable.joinfiles.OperatorRequest;
 import java.util.List;
 
 /// Why a member waits or refuses, and the one step that ends it. It is safe to follow the advice of
@@ -25,7 +26,14 @@ public record Advice(Step step, List<String> members, String reason, String reme
     /// [OperatorRequest#RECOVER_QUORUM] on the one member.
     RECOVER_QUORUM,
     /// [OperatorRequest#SET_ASIDE] on the one member.
-    SET_ASIDE
+    SET_ASIDE;
+
+    static Step of(OperatorRequest request) {
+      return switch (request) {
+        case RECOVER_QUORUM -> RECOVER_QUORUM;
+        case SET_ASIDE -> SET_ASIDE;
+      };
+    }
   }
 
   static Advice waitFor(String reason, String remedy) {

@@ -3,6 +3,7 @@ package dev.etcdj.server.autojoin;
 import dev.etcdj.server.config.ServerConfig;
 import dev.etcdj.server.durable.DataDir;
 import dev.etcdj.server.durable.StartException;
+import dev.etcdj.server.durable.joinfiles.AutoJoinFiles;
 import dev.etcdj.wal.io.RealFileStore;
 import java.io.IOException;
 import java.util.concurrent.CompletableFuture;

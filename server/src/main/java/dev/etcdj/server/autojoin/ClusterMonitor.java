@@ -3,9 +3,10 @@ package dev.etcdj.server.autojoin;
 import dev.etcdj.core.consensus.raftnode.RaftView;
 import dev.etcdj.core.membership.Member;
 import dev.etcdj.core.membership.Membership;
-import dev.etcdj.server.autojoin.AutoJoinFiles.Taken;
 import dev.etcdj.server.autojoin.JoinMessages.Status;
 import dev.etcdj.server.config.ServerConfig;
+import dev.etcdj.server.durable.joinfiles.AutoJoinFiles.Taken;
+import dev.etcdj.server.durable.joinfiles.OperatorRequest;
 import java.io.IOException;
 import java.util.List;
 import java.util.function.Supplier;
@@ -285,7 +286,7 @@ final class ClusterMonitor {
     OperatorRequest wanted = asked.request();
     boolean advised =
         advice != null
-            && advice.step() == wanted.step()
+            && advice.step() == Advice.Step.of(wanted)
             && advice.members().equals(List.of(peers.name(peers.self())));
     if (wanted == OperatorRequest.RECOVER_QUORUM && (hasLeader() || survey.findsLeader())) {
       actions.refuse(wanted, "the cluster has a leader");

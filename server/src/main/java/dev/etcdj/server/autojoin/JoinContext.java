@@ -1,5 +1,6 @@
 package dev.etcdj.server.autojoin;
 
+import dev.etcdj.server.durable.joinfiles.AutoJoinFiles;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 

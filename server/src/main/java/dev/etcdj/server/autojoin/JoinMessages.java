@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.Objects.requireNonNull;
 
 import com.google.gson.Gson;
+import dev.etcdj.server.durable.joinfiles.Exclusion;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -59,15 +60,8 @@ public final class JoinMessages {
 
     /// Whether the member has proof that a cluster at this revision was replaced.
     boolean provesReplaced(long revision) {
-      return exclusion != null && revision < exclusion.takeOverRevision;
+      return exclusion != null && revision < exclusion.takeOverRevision();
     }
-  }
-
-  /// An empty member's proof that a cluster has gone on without it, perhaps at another site.
-  ///
-  /// @param takeOverRevision at which the restored cluster began; 0 if the member was removed
-  record Exclusion(long takeOverRevision) {
-    static final Exclusion REMOVED = new Exclusion(0);
   }
 
   /// What a member with data knows of its cluster.

@@ -1,7 +1,9 @@
 package dev.etcdj.server.autojoin;
 
-import dev.etcdj.server.autojoin.AutoJoinFiles.Outcome;
-import dev.etcdj.server.autojoin.AutoJoinFiles.Taken;
+import dev.etcdj.server.durable.joinfiles.AutoJoinFiles;
+import dev.etcdj.server.durable.joinfiles.AutoJoinFiles.Outcome;
+import dev.etcdj.server.durable.joinfiles.AutoJoinFiles.Taken;
+import dev.etcdj.server.durable.joinfiles.OperatorRequest;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.function.Consumer;

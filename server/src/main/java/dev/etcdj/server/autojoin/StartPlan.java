@@ -5,6 +5,7 @@ import dev.etcdj.server.durable.InitialCluster;
 import dev.etcdj.server.durable.MemberStorage;
 import dev.etcdj.server.durable.RunningCluster;
 import dev.etcdj.server.durable.StartException;
+import dev.etcdj.server.durable.joinfiles.OperatorRequest;
 import org.jspecify.annotations.Nullable;
 
 /// How a member with `--auto-join` opens its storage.
@@ -25,6 +26,11 @@ public record StartPlan(ServerConfig config, @Nullable InitialCluster cluster) {
                       OperatorRequest.SET_ASIDE.command(settings.storage().dataDir().toString())));
         }
         return cluster;
+      }
+
+      @Override
+      public InitialCluster listed(ServerConfig settings) throws StartException {
+        return peers.listed(settings);
       }
 
       @Override

@@ -9,6 +9,7 @@ import dev.etcdj.server.autojoin.JoinMessages.Position;
 import dev.etcdj.server.autojoin.JoinMessages.Status;
 import dev.etcdj.server.autojoin.JoinPeers.Round;
 import dev.etcdj.server.durable.RecoveryRevision;
+import dev.etcdj.server.durable.joinfiles.OperatorRequest;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;

@@ -50,10 +50,15 @@ public final class ConfigException extends Exception {
     return kind.exitCode;
   }
 
+  /// The exception for a value that does not pass a check.
+  public static ConfigException refused(String message) {
+    return new ConfigException(Kind.CHECK, message);
+  }
+
   /// Refuses settings that do not pass a check.
-  static void require(boolean holds, Supplier<String> otherwise) throws ConfigException {
+  public static void require(boolean holds, Supplier<String> otherwise) throws ConfigException {
     if (!holds) {
-      throw new ConfigException(Kind.CHECK, otherwise.get());
+      throw refused(otherwise.get());
     }
   }
 }

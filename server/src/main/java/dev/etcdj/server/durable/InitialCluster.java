@@ -8,13 +8,9 @@ import dev.etcdj.raft.RawNode;
 import dev.etcdj.raft.log.Bytes;
 import dev.etcdj.raft.log.Entry;
 import dev.etcdj.server.config.ClusterConfig;
-import dev.etcdj.server.config.RegistryConfig;
 import dev.etcdj.server.config.ServerConfig;
 import dev.etcdj.server.config.Urls;
-import dev.etcdj.server.membership.discovery.RegistryDiscovery;
-import dev.etcdj.server.membership.discovery.SrvDiscovery;
-import dev.etcdj.server.membership.discovery.UrlComparison;
-import java.io.IOException;
+import dev.etcdj.server.config.hosts.UrlComparison;
 import java.net.URI;
 import java.net.UnknownHostException;
 import java.util.ArrayList;
@@ -30,9 +26,20 @@ import java.util.stream.Collectors;
 /// @param members ascending by id
 public record InitialCluster(long self, long clusterId, List<Member> members) {
 
+  /// Reads `--initial-cluster`, and uses no discovery.
+  ///
   /// @throws StartException when the settings contradict each other (CLUS-11)
   public static InitialCluster of(ServerConfig config) throws StartException {
-    SequencedMap<String, List<URI>> listed = listed(config);
+    if (config.cluster().fault() != null) {
+      throw new StartException("error setting up initial cluster: " + config.cluster().fault());
+    }
+    return of(config, config.cluster().initialMembers());
+  }
+
+  /// @param listed the peer URLs of each member, by its name
+  /// @throws StartException when the settings contradict the list (CLUS-11)
+  public static InitialCluster of(ServerConfig config, SequencedMap<String, List<URI>> listed)
+      throws StartException {
     List<URI> own = listed.get(config.identity().name());
     if (own == null) {
       throw new StartException(
@@ -69,41 +76,6 @@ public record InitialCluster(long self, long clusterId, List<Member> members) {
     renamed.sort(Comparator.comparing(Member::id, Long::compareUnsigned));
     return new InitialCluster(
         own, MemberIds.cluster(renamed.stream().map(Member::id).toList()), List.copyOf(renamed));
-  }
-
-  /// Peer URLs by name, wherever they are to be had.
-  private static SequencedMap<String, List<URI>> listed(ServerConfig config) throws StartException {
-    ClusterConfig cluster = config.cluster();
-    if (cluster.fault() != null) {
-      throw new StartException("error setting up initial cluster: " + cluster.fault());
-    }
-    if (cluster.registry() != null) {
-      return registered(config, cluster.registry());
-    }
-    if (cluster.srv() == null) {
-      return cluster.initialMembers();
-    }
-    try {
-      return SrvDiscovery.find(cluster.srv(), config.identity());
-    } catch (IOException e) {
-      throw new StartException("error setting up initial cluster: " + e.getMessage(), e);
-    }
-  }
-
-  private static SequencedMap<String, List<URI>> registered(
-      ServerConfig config, RegistryConfig registry) throws StartException {
-    List<String> urls = Urls.texts(config.identity().peerUrls());
-    String self = MemberIds.hex(MemberIds.member(urls, registry.token()));
-    String own =
-        urls.stream()
-            .map(url -> config.identity().name() + "=" + url)
-            .collect(Collectors.joining(","));
-    try {
-      return ClusterConfig.parse(RegistryDiscovery.join(registry, self, own));
-    } catch (IOException | IllegalArgumentException e) {
-      throw new StartException(
-          "failed to join discovery cluster (%s)".formatted(e.getMessage()), e);
-    }
   }
 
   /// The first entries of the log (CLUS-13).

@@ -66,8 +66,14 @@ public record MemberStorage(
     long above(long highestKnown);
   }
 
+  /// Finds the members that the settings name. It may block.
+  @FunctionalInterface
+  public interface Discovery {
+    InitialCluster listed(ServerConfig config) throws StartException;
+  }
+
   /// Asks the members that may be running already.
-  public interface Joining {
+  public interface Joining extends Discovery {
     /// Who this member is in a running cluster (CLUS-14).
     ///
     /// @throws StartException when no listed peer tells, or what they tell does not fit
@@ -139,7 +145,15 @@ public record MemberStorage(
                   "the store has an older format without compression; a defragmentation converts it");
         }
         return open(
-            config, cluster, files, walConfig, logBytes, backend, install, joining.revisions());
+            config,
+            cluster,
+            files,
+            walConfig,
+            logBytes,
+            backend,
+            install,
+            joining.revisions(),
+            joining);
       } catch (StartException | RuntimeException e) {
         backend.close();
         throw e;
@@ -231,10 +245,19 @@ public record MemberStorage(
       Backend backend,
       SnapshotInstall install)
       throws StartException {
-    return open(config, cluster, files, walConfig, logBytes, backend, install, Revisions.BY_CLOCK);
+    return open(
+        config,
+        cluster,
+        files,
+        walConfig,
+        logBytes,
+        backend,
+        install,
+        Revisions.BY_CLOCK,
+        InitialCluster::of);
   }
 
-  /// The same with another source for the revision after a recovery.
+  /// The same with other sources for the revision after a recovery, and for the initial members.
   public static MemberStorage open(
       ServerConfig config,
       @Nullable InitialCluster cluster,
@@ -243,7 +266,8 @@ public record MemberStorage(
       long logBytes,
       Backend backend,
       SnapshotInstall install,
-      Revisions revisions)
+      Revisions revisions,
+      Discovery discovery)
       throws StartException {
     DataDir dir = DataDir.of(config.storage());
     if (cluster != null) {
@@ -258,7 +282,7 @@ public record MemberStorage(
       Watermarks watermarks = Watermarks.read(files, dir.snap());
       return new MemberStorage(backend, log, install, watermarks, fence, null);
     }
-    InitialCluster again = again(config, log.metadata());
+    InitialCluster again = again(discovery.listed(config), log.metadata());
     log.wal().discard();
     return create(config, files, dir, walConfig, backend, install, again);
   }
@@ -270,7 +294,7 @@ public record MemberStorage(
           throw new StartException(
               "a replica cannot form a cluster: run `etcdctl-j member add --learner`, and start it with the --initial-cluster and --initial-cluster-state that this prints");
         }
-        InitialCluster cluster = InitialCluster.of(config);
+        InitialCluster cluster = joining.listed(config);
         joining.requireNew(cluster);
         yield cluster;
       }
@@ -280,9 +304,8 @@ public record MemberStorage(
 
   /// Nothing can have come of a log from which nothing was promised, so the making of the cluster
   /// begins again, with the same ids.
-  private static InitialCluster again(ServerConfig config, WalMetadata metadata)
+  private static InitialCluster again(InitialCluster again, WalMetadata metadata)
       throws StartException {
-    InitialCluster again = InitialCluster.of(config);
     if (again.clusterId() != metadata.clusterId() || again.self() != metadata.nodeId()) {
       throw new StartException(
           "the data directory was made for member %s of cluster %s, --initial-cluster makes this member %s of cluster %s"

@@ -67,7 +67,9 @@ public final class MemoryDisk implements AutoCloseable {
         new WalConfig(SEGMENT_BYTES, false, 1, logBytes),
         logBytes,
         opened,
-        new SnapshotInstall(opened, new SnapshotFiles(dir.snap()), () -> {}));
+        new SnapshotInstall(opened, new SnapshotFiles(dir.snap()), () -> {}),
+        MemberStorage.Revisions.BY_CLOCK,
+        joining);
   }
 
   /// Forgets everything. No member runs on it any more. A second call does nothing.

@@ -2,7 +2,7 @@ package dev.etcdj.server.member;
 
 import dev.etcdj.core.node.StateMachine;
 import dev.etcdj.server.cluster.compactor.AutoCompactor;
-import dev.etcdj.server.member.core.MemberCore;
+import dev.etcdj.server.member.assembly.MemberCore;
 
 /// Wires the compactor with which the leader applies `--auto-compaction-retention`.
 final class AutoCompactionWiring {

@@ -4,8 +4,8 @@ import dev.etcdj.core.node.StateMachine;
 import dev.etcdj.server.autojoin.AutoJoin;
 import dev.etcdj.server.autojoin.AutoJoinHost;
 import dev.etcdj.server.backup.ContinuousBackup;
-import dev.etcdj.server.consensus.peer.HttpPeerCalls;
-import dev.etcdj.server.consensus.peer.PeerServer;
+import dev.etcdj.server.transport.peer.HttpPeerCalls;
+import dev.etcdj.server.transport.peer.PeerServer;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
@@ -21,7 +21,7 @@ final class AutoJoinWiring implements AutoJoin.Host {
   AutoJoinWiring(
       MemberContext context,
       AutoJoinDecision decision,
-      CoreParts parts,
+      NodeWiring parts,
       PeerServer peerServer,
       @Nullable ContinuousBackup backup) {
     this.lifecycle = context.lifecycle();

@@ -4,7 +4,7 @@ import dev.etcdj.mvcc.backend.BackendListener;
 import dev.etcdj.mvcc.backend.BackendSpace;
 import dev.etcdj.mvcc.backend.CommitTimes;
 import dev.etcdj.proto.check.StorageException;
-import dev.etcdj.server.member.core.MemberCore;
+import dev.etcdj.server.member.assembly.MemberCore;
 import java.util.function.Consumer;
 
 /// Forwards the events of the store's backend. This is a true cycle: the backend takes its listener

@@ -17,7 +17,7 @@ final class BackupWiring {
   ///
   /// @param objects from [ContinuousBackup#open]
   static ContinuousBackup attach(
-      MemberContext context, Backup objects, CoreParts parts, MemberLog log, Metrics metrics) {
+      MemberContext context, Backup objects, NodeWiring parts, MemberLog log, Metrics metrics) {
     StateMachine machine = parts.core.machine();
     ContinuousBackup backup =
         ContinuousBackup.attach(

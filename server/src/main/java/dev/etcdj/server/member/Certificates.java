@@ -1,5 +1,6 @@
 package dev.etcdj.server.member;
 
+import dev.etcdj.core.agent.Poller;
 import dev.etcdj.server.config.ListenConfig;
 import dev.etcdj.server.config.ServerConfig;
 import dev.etcdj.server.durable.StartException;
@@ -22,12 +23,12 @@ final class Certificates implements AutoCloseable {
 
   private final Tls clients;
   private final Tls peers;
-  private final Thread looking;
+  private final Poller looking;
 
   private Certificates(Tls clients, Tls peers) {
     this.clients = clients;
     this.peers = peers;
-    this.looking = Thread.ofPlatform().daemon().name("certificates").unstarted(this::keepLooking);
+    this.looking = new Poller("certificates", BETWEEN_LOOKS, this::look);
   }
 
   /// @throws StartException when a port needs what is not there or cannot be used
@@ -106,16 +107,10 @@ final class Certificates implements AutoCloseable {
     return url.getScheme().equals("https") || url.getScheme().equals("unixs");
   }
 
-  private void keepLooking() {
-    try {
-      while (true) {
-        Thread.sleep(BETWEEN_LOOKS);
-        clients.look();
-        peers.look();
-      }
-    } catch (InterruptedException closed) {
-      Thread.currentThread().interrupt();
-    }
+  private Duration look() {
+    clients.look();
+    peers.look();
+    return BETWEEN_LOOKS;
   }
 
   Tls clients() {
@@ -145,6 +140,6 @@ final class Certificates implements AutoCloseable {
 
   @Override
   public void close() {
-    looking.interrupt();
+    looking.close();
   }
 }

@@ -6,7 +6,7 @@ import dev.etcdj.server.api.service.Services;
 import dev.etcdj.server.api.service.maintenance.StatusReporter;
 import dev.etcdj.server.cluster.reconfig.MemberChanges;
 import dev.etcdj.server.durable.defrag.Defragmentation;
-import dev.etcdj.server.member.core.MemberCore;
+import dev.etcdj.server.member.assembly.MemberCore;
 import dev.etcdj.server.observability.metrics.Metrics;
 import dev.etcdj.server.transport.http.Versions;
 
@@ -20,13 +20,13 @@ final class ClientServices {
 
   ClientServices(
       MemberContext context,
-      CoreParts parts,
+      NodeWiring parts,
       Observability observability,
-      CoreServices coreServices,
+      PipelineWiring pipelineWiring,
       Services.Extensions extensions) {
     MemberCore core = parts.core;
     Metrics metrics = observability.metrics;
-    StatusReporter status = coreServices.status;
+    StatusReporter status = pipelineWiring.status;
     this.versions = new MemberVersions(core.machine().membership(), status);
     this.changes = Reconfiguration.of(context, core, parts.transport, observability.memberMetrics);
     Defragmentation defragmentation = Defragmentations.of(context, core.machine(), metrics, health);
@@ -36,8 +36,8 @@ final class ClientServices {
     this.all =
         new Services(
             core.node().serviceParts(),
-            coreServices.services,
-            coreServices.overload,
+            pipelineWiring.services,
+            pipelineWiring.overload,
             admin,
             extensions);
     this.grpc = new GrpcServices(all, health, metrics.grpc()::sentAlong);

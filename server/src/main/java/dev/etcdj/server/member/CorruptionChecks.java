@@ -10,11 +10,11 @@ import dev.etcdj.server.cluster.corruption.InitialCheck;
 import dev.etcdj.server.cluster.corruption.PeerHashes;
 import dev.etcdj.server.cluster.corruption.ReplicaAlarm;
 import dev.etcdj.server.config.ServerConfig;
-import dev.etcdj.server.consensus.peer.HttpPeerCalls;
-import dev.etcdj.server.consensus.peer.PeerClient;
 import dev.etcdj.server.durable.MemberLog;
 import dev.etcdj.server.durable.StartException;
-import dev.etcdj.server.member.core.MemberCore;
+import dev.etcdj.server.member.assembly.MemberCore;
+import dev.etcdj.server.transport.peer.HttpPeerCalls;
+import dev.etcdj.server.transport.peer.PeerClient;
 import java.util.Optional;
 
 /// Wires the checks that compare this member's store and log with those of the other members.

@@ -11,7 +11,7 @@ import dev.etcdj.server.api.service.backup.BackupOperations;
 import dev.etcdj.server.api.service.inspect.InspectOperations;
 import dev.etcdj.server.api.service.maintenance.StatusReporter;
 import dev.etcdj.server.durable.DataDir;
-import dev.etcdj.server.member.core.MemberCore;
+import dev.etcdj.server.member.assembly.MemberCore;
 import dev.etcdj.server.observability.history.HistoryFile;
 import dev.etcdj.server.observability.history.HistoryRecorder;
 import dev.etcdj.server.observability.history.HistoryRing;
@@ -67,7 +67,7 @@ final class HistoryWiring {
   /// @param backup null without `--backup-url`
   HistoryWiring(
       MemberContext context,
-      CoreParts parts,
+      NodeWiring parts,
       Metrics metrics,
       InspectOperations inspect,
       StatusReporter status,

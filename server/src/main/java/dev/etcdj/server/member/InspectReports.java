@@ -3,7 +3,7 @@ package dev.etcdj.server.member;
 import dev.etcdj.core.node.StateMachine;
 import dev.etcdj.server.api.service.inspect.InspectOperations;
 import dev.etcdj.server.api.service.inspect.InspectOperations.Report;
-import dev.etcdj.server.member.core.MemberCore;
+import dev.etcdj.server.member.assembly.MemberCore;
 import dev.etcdj.server.observability.metrics.Metrics;
 import dev.etcdj.server.observability.traffic.LeaseHolders;
 import dev.etcdj.server.observability.traffic.WatchStreams;
@@ -20,7 +20,7 @@ final class InspectReports {
   static InspectOperations of(
       MemberContext context,
       MemberCore core,
-      CoreServices services,
+      PipelineWiring services,
       Certificates certificates,
       Metrics metrics) {
     Executor reports = context.slowWork().reports();

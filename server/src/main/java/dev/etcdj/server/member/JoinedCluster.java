@@ -41,6 +41,11 @@ final class JoinedCluster {
     }
 
     @Override
+    public InitialCluster listed(ServerConfig settings) throws StartException {
+      return peers.listed(settings);
+    }
+
+    @Override
     public void requireNew(InitialCluster cluster) throws StartException {
       peers.requireNew(cluster);
     }

@@ -40,6 +40,11 @@ record JoiningWithBackup(MemberStorage.Joining peers, BackupConfig backup)
   }
 
   @Override
+  public InitialCluster listed(ServerConfig settings) throws StartException {
+    return peers.listed(settings);
+  }
+
+  @Override
   public void requireNew(InitialCluster cluster) throws StartException {
     peers.requireNew(cluster);
     if (cluster.members().size() > 1 && wasRestored()) {

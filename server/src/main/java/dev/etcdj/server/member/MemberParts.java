@@ -8,16 +8,16 @@ import dev.etcdj.server.backup.ContinuousBackup;
 import dev.etcdj.server.backup.archive.Backup;
 import dev.etcdj.server.cluster.join.RemoteCluster;
 import dev.etcdj.server.config.ServerConfig;
-import dev.etcdj.server.consensus.peer.HttpPeerTransport;
-import dev.etcdj.server.consensus.peer.PeerClient;
-import dev.etcdj.server.consensus.peer.PeerServer;
 import dev.etcdj.server.durable.DataDir;
 import dev.etcdj.server.durable.MemberStorage;
 import dev.etcdj.server.durable.StartException;
 import dev.etcdj.server.member.RunningMember.StorageOpener;
-import dev.etcdj.server.member.core.MemberCore;
+import dev.etcdj.server.member.assembly.MemberCore;
 import dev.etcdj.server.observability.metrics.Metrics;
 import dev.etcdj.server.transport.http.ConnectionLimit;
+import dev.etcdj.server.transport.peer.HttpPeerTransport;
+import dev.etcdj.server.transport.peer.PeerClient;
+import dev.etcdj.server.transport.peer.PeerServer;
 import org.jspecify.annotations.Nullable;
 
 /// Builds the parts of a member in dependency order: each part gets only parts that stand above it.
@@ -29,7 +29,7 @@ final class MemberParts {
   final MemberCore core;
   final VersionWiring version;
   final CorruptionChecks corruption;
-  final CoreServices coreServices;
+  final PipelineWiring pipelineWiring;
   final @Nullable ContinuousBackup backup;
   final HistoryWiring history;
   final ClientServices services;
@@ -57,7 +57,7 @@ final class MemberParts {
     Certificates certificates = network.certificates;
 
     // The peer transport and the core.
-    CoreParts parts = new CoreParts(context, storage, network, observability);
+    NodeWiring parts = new NodeWiring(context, storage, network, observability);
     core = parts.core;
     transport = parts.transport;
     backendEvents.forwardTo(core, observability.memberMetrics, context.lifecycle());
@@ -66,18 +66,18 @@ final class MemberParts {
     corruption = new CorruptionChecks(context, core, transport.client());
 
     // The services, and the features that they report on.
-    coreServices = new CoreServices(context, parts, metrics);
+    pipelineWiring = new PipelineWiring(context, parts, metrics);
     backup =
         objects == null
             ? null
             : BackupWiring.attach(context, objects, parts, storage.log(), metrics);
     BackupControl control = backup == null ? null : new BackupControl(backup.uploader());
-    var inspect = InspectReports.of(context, core, coreServices, certificates, metrics);
+    var inspect = InspectReports.of(context, core, pipelineWiring, certificates, metrics);
     history =
         new HistoryWiring(
-            context, parts, metrics, inspect, coreServices.status, certificates, control);
+            context, parts, metrics, inspect, pipelineWiring.status, certificates, control);
     var extensions = new Services.Extensions(control, inspect, history.report());
-    services = new ClientServices(context, parts, observability, coreServices, extensions);
+    services = new ClientServices(context, parts, observability, pipelineWiring, extensions);
 
     // The ports.
     DescriptorShares shares = DescriptorShares.ofProcess();
@@ -88,7 +88,7 @@ final class MemberParts {
             limit,
             parts,
             services,
-            coreServices.observers,
+            pipelineWiring.observers,
             context.config().timing().requestTimeoutNanos());
     clients =
         new ClientListener(context, sockets, network, services, observability, shares.clients());

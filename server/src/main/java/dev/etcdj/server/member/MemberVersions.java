@@ -2,7 +2,7 @@ package dev.etcdj.server.member;
 
 import dev.etcdj.core.membership.Membership;
 import dev.etcdj.server.api.service.maintenance.StatusReporter;
-import dev.etcdj.server.cluster.version.Version;
+import dev.etcdj.server.config.Version;
 import dev.etcdj.server.transport.http.Versions;
 import org.jspecify.annotations.Nullable;
 

@@ -2,9 +2,9 @@ package dev.etcdj.server.member;
 
 import dev.etcdj.core.statemachine.apply.ApplyListener;
 import dev.etcdj.server.admission.memory.MemoryBudget;
-import dev.etcdj.server.cluster.version.Version;
 import dev.etcdj.server.config.ServerConfig;
-import dev.etcdj.server.member.core.MemberCore;
+import dev.etcdj.server.config.Version;
+import dev.etcdj.server.member.assembly.MemberCore;
 import dev.etcdj.server.observability.metrics.Metrics;
 import dev.etcdj.server.observability.tracing.RequestTracing;
 import io.grpc.ServerStreamTracer;

@@ -2,11 +2,11 @@ package dev.etcdj.server.member;
 
 import dev.etcdj.core.membership.Member;
 import dev.etcdj.core.node.StateMachine;
+import dev.etcdj.core.snapshot.SnapshotSource;
 import dev.etcdj.raft.message.Message;
-import dev.etcdj.server.consensus.peer.PeerEvents;
 import dev.etcdj.server.durable.Fence;
-import dev.etcdj.server.durable.snapshot.SnapshotSource;
-import dev.etcdj.server.member.core.MemberCore;
+import dev.etcdj.server.member.assembly.MemberCore;
+import dev.etcdj.server.transport.peer.PeerEvents;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.List;

@@ -2,10 +2,10 @@ package dev.etcdj.server.member;
 
 import dev.etcdj.server.config.Feature;
 import dev.etcdj.server.config.ServerConfig;
-import dev.etcdj.server.consensus.peer.Dialer;
-import dev.etcdj.server.consensus.peer.PeerTimeouts;
 import dev.etcdj.server.durable.StartException;
 import dev.etcdj.server.transport.http.EventLoops;
+import dev.etcdj.server.transport.peer.Dialer;
+import dev.etcdj.server.transport.peer.PeerTimeouts;
 import java.time.InstantSource;
 
 /// The certificates, the event loop and the dialer with which a member reaches its peers. They

@@ -8,11 +8,11 @@ import dev.etcdj.server.cluster.corruption.PeerHashes;
 import dev.etcdj.server.cluster.join.StoreAccess;
 import dev.etcdj.server.cluster.join.StoreRoute;
 import dev.etcdj.server.cluster.version.DowngradeRoute;
-import dev.etcdj.server.consensus.peer.HttpPeerTransport;
-import dev.etcdj.server.consensus.peer.PeerServer;
-import dev.etcdj.server.member.core.MemberCore;
+import dev.etcdj.server.member.assembly.MemberCore;
 import dev.etcdj.server.transport.http.ConnectionLimit;
 import dev.etcdj.server.transport.http.EventLoops;
+import dev.etcdj.server.transport.peer.HttpPeerTransport;
+import dev.etcdj.server.transport.peer.PeerServer;
 import java.security.SecureRandom;
 
 /// Builds the server of the peer port, with the routes of the core and of the other rooms.
@@ -22,7 +22,7 @@ final class PeerRoutes {
   static PeerServer newServer(
       EventLoops loops,
       ConnectionLimit limit,
-      CoreParts parts,
+      NodeWiring parts,
       ClientServices services,
       RequestObservers observers,
       long requestTimeoutNanos) {

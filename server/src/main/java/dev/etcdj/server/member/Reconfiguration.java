@@ -8,8 +8,8 @@ import dev.etcdj.server.cluster.reconfig.PromotionForwarder;
 import dev.etcdj.server.cluster.reconfig.QuorumGuard;
 import dev.etcdj.server.cluster.reconfig.Succession;
 import dev.etcdj.server.config.ServerConfig;
-import dev.etcdj.server.consensus.peer.HttpPeerTransport;
-import dev.etcdj.server.member.core.MemberCore;
+import dev.etcdj.server.member.assembly.MemberCore;
+import dev.etcdj.server.transport.peer.HttpPeerTransport;
 import java.time.InstantSource;
 import java.util.function.LongSupplier;
 

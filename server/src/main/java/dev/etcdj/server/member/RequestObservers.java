@@ -29,7 +29,7 @@ final class RequestObservers implements RequestObserver, AutoCloseable {
   private final Predicate<RequestRecord> unranked;
 
   RequestObservers(
-      MemberContext context, StateMachine machine, CoreEvents events, ServerMetrics metrics) {
+      MemberContext context, StateMachine machine, MemberEvents events, ServerMetrics metrics) {
     ServerConfig config = context.config();
     this.nanoClock = context.nanoClock();
     LogConfig.Audit settings = config.logs().audit();

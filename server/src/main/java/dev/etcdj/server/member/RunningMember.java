@@ -9,11 +9,12 @@ import dev.etcdj.mvcc.backend.BackendOptions;
 import dev.etcdj.server.admission.memory.MemoryBudget;
 import dev.etcdj.server.admission.memory.ProcessMemory;
 import dev.etcdj.server.api.login.TokenOptions;
+import dev.etcdj.server.authfile.AuthFileWatcher;
 import dev.etcdj.server.backup.ContinuousBackup;
 import dev.etcdj.server.backup.archive.Backup;
-import dev.etcdj.server.cluster.version.Version;
 import dev.etcdj.server.config.ServerConfig;
 import dev.etcdj.server.config.Urls;
+import dev.etcdj.server.config.Version;
 import dev.etcdj.server.durable.DataDir;
 import dev.etcdj.server.durable.MarkerFile;
 import dev.etcdj.server.durable.MemberStorage;
@@ -26,6 +27,7 @@ import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
 import java.nio.file.Path;
+import java.security.SecureRandom;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -141,12 +143,15 @@ public final class RunningMember implements AutoCloseable {
 
   private void begin(ClientSockets sockets, JoinedCluster joined, boolean refetched)
       throws StartException {
-    parts.coreServices.observers.start();
+    parts.pipelineWiring.observers.start();
     Path users = config.auth().file();
     AuthFileWatcher watcher =
-        users == null ? null : new AuthFileWatcher(users, machine, config.auth().bcryptCost());
+        users == null
+            ? null
+            : new AuthFileWatcher(
+                users, machine, config.auth().bcryptCost(), new SecureRandom()::nextBytes);
     authFile = watcher;
-    parts.coreServices.usage.start();
+    parts.pipelineWiring.usage.start();
     parts.corruption.start();
     sockets.bind();
     listenForPeersAndMetrics();
@@ -325,7 +330,7 @@ public final class RunningMember implements AutoCloseable {
     if (authFile != null) {
       authFile.close();
     }
-    parts.coreServices.usage.close();
+    parts.pipelineWiring.usage.close();
     parts.services.health.setServing(false);
     parts.core.health().stopping();
     if (!lifecycle.hasFailed()) {
@@ -346,7 +351,7 @@ public final class RunningMember implements AutoCloseable {
     parts.transport.close();
     parts.threads.close();
     parts.core.close();
-    parts.coreServices.observers.close();
+    parts.pipelineWiring.observers.close();
     context.slowWork().close();
     parts.network.close();
     parts.observability.close();

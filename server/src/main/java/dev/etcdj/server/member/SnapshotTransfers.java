@@ -1,7 +1,7 @@
 package dev.etcdj.server.member;
 
+import dev.etcdj.core.snapshot.SnapshotSource;
 import dev.etcdj.server.durable.snapshot.SnapshotFiles;
-import dev.etcdj.server.durable.snapshot.SnapshotSource;
 import dev.etcdj.server.durable.snapshot.SnapshotTaker;
 import java.io.IOException;
 import java.io.InputStream;

@@ -3,8 +3,10 @@ package dev.etcdj.server.member;
 import dev.etcdj.core.statemachine.state.ReplicatedState;
 import dev.etcdj.mvcc.StoreUsage;
 import dev.etcdj.server.admission.quota.PrefixQuotas;
+import dev.etcdj.server.admission.quota.QuotaFileWatcher;
 import dev.etcdj.server.durable.StartException;
 import dev.etcdj.server.observability.metrics.Metrics;
+import dev.etcdj.server.observability.metrics.QuotaMetrics;
 import java.nio.file.Path;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -24,7 +26,7 @@ final class UsageWiring implements AutoCloseable {
     Path file = context.config().limits().prefixQuotaFile();
     this.watcher = file == null ? null : new QuotaFileWatcher(file, quotas);
     if (watcher != null) {
-      metrics.add(watcher.metrics());
+      metrics.add(new QuotaMetrics(quotas::uses, watcher::failures, watcher::isFileUsable));
     }
   }
 

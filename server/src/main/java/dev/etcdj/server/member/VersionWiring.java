@@ -2,15 +2,15 @@ package dev.etcdj.server.member;
 
 import dev.etcdj.core.consensus.propose.Timers;
 import dev.etcdj.core.node.StateMachine;
-import dev.etcdj.server.cluster.version.Version;
 import dev.etcdj.server.cluster.version.VersionMonitor;
 import dev.etcdj.server.config.ServerConfig;
+import dev.etcdj.server.config.Version;
 
 /// Wires the monitor with which the leader decides the cluster version.
 final class VersionWiring {
   private final VersionMonitor monitor;
 
-  VersionWiring(CoreParts parts) {
+  VersionWiring(NodeWiring parts) {
     StateMachine machine = parts.core.machine();
     this.monitor =
         new VersionMonitor(

@@ -1,14 +1,13 @@
 /// Builds a running member from the lower rooms: a core with threads, ports, metrics and logs.
 ///
-/// Read in this order: [dev.etcdj.server.member.core.MemberCore] (a member without threads and
-/// ports), `MemberParts` (builds all parts in dependency order),
-/// [dev.etcdj.server.member.RunningMember] (the order of start and stop), `MemberLifecycle` (ready,
-/// failed, closed).
+/// Read in this order: [dev.etcdj.server.member.assembly.MemberCore] (a member without threads and
+/// ports), `MemberParts` (builds all parts in dependency order), [RunningMember] (the order of
+/// start and stop), `MemberLifecycle` (ready, failed, closed).
 ///
-/// `MemberParts` builds `PeerNetwork`, the storage, `Observability`, `CoreParts`, `CoreServices`,
-/// `ClientServices`, and the ports (`PeerRoutes`, `ClientListener`). A part gets what it needs in
-/// its constructor. To react to the core, it registers with `CoreEvents`. Protocols belong in the
-/// lower rooms.
+/// `MemberParts` builds `PeerNetwork`, the storage, `Observability`, `NodeWiring`,
+/// `PipelineWiring`, `ClientServices`, and the ports (`PeerRoutes`, `ClientListener`). A part gets
+/// what it needs in its constructor. To react to the core, it registers with `MemberEvents`.
+/// Protocols belong in the lower rooms.
 ///
 /// | feature | wired in |
 /// |---|---|
@@ -16,7 +15,7 @@
 /// | auto-join | `AutoJoinWiring`; `AutoJoinDecision` before the storage opens |
 /// | history | `HistoryWiring` |
 /// | prefix quotas and usage | `UsageWiring` |
-/// | auth file | `AuthFileWatcher` |
+/// | auth file | `RunningMember` |
 /// | top lists, slow log, audit log | `RequestObservers` |
 /// | metrics, tracing | `Observability`; `MemberMetrics` has the metric names |
 /// | `Inspect` reports | `InspectReports` |

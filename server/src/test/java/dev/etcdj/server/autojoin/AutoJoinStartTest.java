@@ -12,6 +12,8 @@ import dev.etcdj.server.durable.DataDir;
 import dev.etcdj.server.durable.Fence;
 import dev.etcdj.server.durable.MarkerFile;
 import dev.etcdj.server.durable.StartException;
+import dev.etcdj.server.durable.joinfiles.AutoJoinFiles;
+import dev.etcdj.server.durable.joinfiles.OperatorRequest;
 import dev.etcdj.wal.Wal;
 import dev.etcdj.wal.WalConfig;
 import dev.etcdj.wal.io.FileStore;

@@ -5,11 +5,11 @@ import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 
 import dev.etcdj.core.consensus.propose.Timers;
 import dev.etcdj.server.autojoin.JoinMessages.ClusterView;
-import dev.etcdj.server.autojoin.JoinMessages.Exclusion;
 import dev.etcdj.server.autojoin.JoinMessages.Position;
 import dev.etcdj.server.autojoin.JoinMessages.Sender;
 import dev.etcdj.server.autojoin.JoinMessages.Status;
 import dev.etcdj.server.config.ServerConfig;
+import dev.etcdj.server.durable.joinfiles.Exclusion;
 import java.net.URI;
 import java.util.ArrayList;
 import java.util.List;

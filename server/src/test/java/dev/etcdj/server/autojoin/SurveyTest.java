@@ -10,6 +10,7 @@ import dev.etcdj.server.autojoin.JoinMessages.ClusterView;
 import dev.etcdj.server.autojoin.JoinMessages.Position;
 import dev.etcdj.server.autojoin.JoinMessages.Status;
 import dev.etcdj.server.config.ServerConfig;
+import dev.etcdj.server.durable.joinfiles.Exclusion;
 import java.net.URI;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -33,7 +34,7 @@ class SurveyTest {
   private final Map<Integer, ClusterView> views = new HashMap<>();
   private final List<Integer> empty = new ArrayList<>();
   private boolean hasBackup;
-  private JoinMessages.@Nullable Exclusion ofEmptyMembers;
+  private @Nullable Exclusion ofEmptyMembers;
 
   private static long id(long cluster, int index) {
     return cluster * 100 + index;
@@ -106,7 +107,7 @@ class SurveyTest {
 
   @Test
   void aClusterThatWasReplacedIsNotRecovered() throws Exception {
-    ofEmptyMembers = new JoinMessages.Exclusion(RECOVERED);
+    ofEmptyMembers = new Exclusion(RECOVERED);
     empty.addAll(List.of(1, 2));
     cluster(1, 3, NO_LEADER, 9, 0);
     assertAdvice(0, 3, Step.SET_ASIDE, "m0");

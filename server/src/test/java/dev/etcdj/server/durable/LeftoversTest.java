@@ -98,6 +98,11 @@ class LeftoversTest {
     }
 
     @Override
+    public InitialCluster listed(ServerConfig settings) throws StartException {
+      return InitialCluster.of(settings);
+    }
+
+    @Override
     public void requireNew(InitialCluster cluster) {}
 
     @Override

@@ -5,7 +5,7 @@ import dev.etcdj.proto.x509.DerTarget;
 import dev.etcdj.server.api.gateway.HttpTarget;
 import dev.etcdj.server.api.gateway.JsonTarget;
 import dev.etcdj.server.backup.archive.BackupTarget;
-import dev.etcdj.server.consensus.peer.PeerTarget;
+import dev.etcdj.server.transport.peer.PeerTarget;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
 import java.util.List;

@@ -6,8 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.gson.JsonParser;
 import dev.etcdj.proto.authpb.Permission;
+import dev.etcdj.server.authfile.AuthFile;
 import dev.etcdj.server.config.ConfigException;
-import dev.etcdj.server.config.flags.AuthFile;
 import dev.etcdj.server.config.flags.ConfigLoader;
 import dev.etcdj.server.embed.EtcdServer;
 import java.io.IOException;

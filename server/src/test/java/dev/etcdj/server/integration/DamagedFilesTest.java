@@ -229,6 +229,11 @@ class DamagedFilesTest {
     }
 
     @Override
+    public InitialCluster listed(ServerConfig settings) throws StartException {
+      return InitialCluster.of(settings);
+    }
+
+    @Override
     public void requireNew(InitialCluster cluster) throws StartException {
       throw new StartException("it begins anew");
     }

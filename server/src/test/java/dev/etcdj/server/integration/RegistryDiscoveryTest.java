@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import com.google.protobuf.ByteString;
 import dev.etcdj.proto.etcdserverpb.KVGrpc;
 import dev.etcdj.proto.etcdserverpb.PutRequest;
+import dev.etcdj.server.cluster.join.ClusterDiscovery;
 import dev.etcdj.server.config.ServerConfig;
 import dev.etcdj.server.durable.InitialCluster;
 import dev.etcdj.server.durable.StartException;
@@ -72,7 +73,7 @@ class RegistryDiscoveryTest {
                 cluster ->
                     cluster.registry(r -> r.token("t").endpoints(List.of("127.0.0.1:1", endpoint))))
             .build();
-    return InitialCluster.of(config);
+    return ClusterDiscovery.find(config);
   }
 
   private String refusal(int member) {
@@ -126,7 +127,7 @@ class RegistryDiscoveryTest {
                       cluster.registry(
                           r -> r.token("t").endpoints(endpoints).requestNanos(200_000_000)))
               .build();
-      assertEquals(1, InitialCluster.of(config).members().size());
+      assertEquals(1, ClusterDiscovery.find(config).members().size());
     }
   }
 
@@ -143,7 +144,7 @@ class RegistryDiscoveryTest {
                     cluster.registry(
                         r -> r.token("t").endpoints(List.of(endpoint)).requestNanos(200_000_000)))
             .build();
-    FutureTask<InitialCluster> joining = new FutureTask<>(() -> InitialCluster.of(config));
+    FutureTask<InitialCluster> joining = new FutureTask<>(() -> ClusterDiscovery.find(config));
     Thread.ofVirtual().start(joining);
     assertThrows(TimeoutException.class, () -> joining.get(1, TimeUnit.SECONDS));
 

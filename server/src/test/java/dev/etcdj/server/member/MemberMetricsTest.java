@@ -6,7 +6,7 @@ import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
-import dev.etcdj.server.cluster.version.Version;
+import dev.etcdj.server.config.Version;
 import dev.etcdj.server.observability.metrics.Metrics;
 import java.time.InstantSource;
 import java.util.List;

@@ -33,6 +33,7 @@ class ArchitectureTest {
   static final List<String> CORE_PACKAGES =
       List.of(
           "agent",
+          "snapshot",
           "refusal",
           "membership",
           "statemachine",
@@ -51,11 +52,11 @@ class ArchitectureTest {
           "durable",
           "transport",
           "admission",
-          "consensus",
           "cluster",
           "api",
           "backup",
           "autojoin",
+          "authfile",
           "observability",
           "member",
           "embed",
@@ -68,11 +69,10 @@ class ArchitectureTest {
           "config..", "agent",
           "membership..", "membership",
           "durable..", "statemachine",
-          "transport..", "agent",
+          "transport..", "consensus",
           "admission..", "pipeline",
           "admission.memory..", "statemachine",
           "admission.quota..", "statemachine",
-          "consensus..", "consensus",
           "cluster..", "lease");
 
   /// Where real time, randomness, files and threads come in. A room is named without `..`, so that
@@ -102,6 +102,8 @@ class ArchitectureTest {
     "dev.etcdj.training..",
     // The operator's files: settings and log lines.
     "dev.etcdj.server.config.flags..",
+    "dev.etcdj.server.config.yaml..",
+    "dev.etcdj.server.authfile..",
     "dev.etcdj.server.observability.logging..",
     "dev.etcdj.server.observability.metrics..",
     "dev.etcdj.server.transport.http..",
@@ -276,6 +278,18 @@ class ArchitectureTest {
               "dev.etcdj.server.api.grpc..",
               "dev.etcdj.server.transport.http..");
 
+  /// Only the peer protocol needs the members and the interfaces of Raft.
+  @ArchTest
+  static final ArchRule PORTS_USE_ONLY_THE_AGENTS_OF_CORE =
+      noClasses()
+          .that()
+          .resideInAPackage("dev.etcdj.server.transport..")
+          .and()
+          .resideOutsideOfPackage("dev.etcdj.server.transport.peer..")
+          .should()
+          .dependOnClassesThat()
+          .resideInAnyPackage(packagesOf("core", above("agent", CORE_PACKAGES)));
+
   /// The transport moves bytes, whatever they mean.
   @ArchTest
   static final ArchRule TRANSPORT_KNOWS_NO_STATE =
@@ -287,7 +301,6 @@ class ArchitectureTest {
           .resideInAnyPackage(
               "dev.etcdj.server.membership..",
               "dev.etcdj.server.durable..",
-              "dev.etcdj.core.membership..",
               "dev.etcdj.core.statemachine..");
 
   /// An upgrade of grpc-java can break one package, which has a contract test (ADR 19).
@@ -347,7 +360,7 @@ class ArchitectureTest {
           .should()
           .dependOnClassesThat()
           .resideInAnyPackage(
-              "dev.etcdj.core.consensus.peer..", "dev.etcdj.server.consensus.peer..");
+              "dev.etcdj.core.consensus.peer..", "dev.etcdj.server.transport.peer..");
 
   @ArchTest
   static final ArchRule CLIENTS_KNOW_NO_SERVER =
@@ -535,7 +548,7 @@ class ArchitectureTest {
                   .and(
                       not(
                           nameMatching(
-                              ".*\\.(Flow|Backlog|RequestClass|ServingState|Shedding|PrefixQuotas(\\$Use)?|WorkerThreads)"))));
+                              ".*\\.(Flow|Backlog|RequestClass|ServingState|Shedding|PrefixQuotas(\\$Use)?|QuotaFile\\$(Limit|Resource)|WorkerThreads)"))));
 
   /// Calls use the pool through their accounts, which give everything back when they are closed.
   @ArchTest

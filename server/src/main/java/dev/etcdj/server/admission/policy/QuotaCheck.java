@@ -13,7 +13,7 @@ import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.proto.status.RpcError;
 import dev.etcdj.server.admission.quota.Demand;
 import dev.etcdj.server.admission.quota.PrefixQuotas;
-import dev.etcdj.server.config.flags.QuotaFile.Limit;
+import dev.etcdj.server.admission.quota.QuotaFile.Limit;
 import org.jspecify.annotations.Nullable;
 
 /// Asks the [PrefixQuotas] and [DeleteSpace] right before a write is proposed, and words a refusal

@@ -1,7 +1,7 @@
 package dev.etcdj.server.admission.quota;
 
 import dev.etcdj.mvcc.StoreUsage;
-import dev.etcdj.server.config.flags.QuotaFile.Limit;
+import dev.etcdj.server.admission.quota.QuotaFile.Limit;
 
 /// One limit and its state. The lock of [PrefixQuotas] guards the state.
 abstract sealed class Quota permits StoredQuota, RateQuota {

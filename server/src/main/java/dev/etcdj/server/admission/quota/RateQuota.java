@@ -1,7 +1,7 @@
 package dev.etcdj.server.admission.quota;
 
 import dev.etcdj.mvcc.StoreUsage;
-import dev.etcdj.server.config.flags.QuotaFile.Limit;
+import dev.etcdj.server.admission.quota.QuotaFile.Limit;
 
 /// A limit on the bytes per second that this member's clients write to a prefix: a leaky bucket.
 ///

@@ -1,8 +1,8 @@
 package dev.etcdj.server.admission.quota;
 
 import dev.etcdj.mvcc.StoreUsage;
-import dev.etcdj.server.config.flags.QuotaFile.Limit;
-import dev.etcdj.server.config.flags.QuotaFile.Resource;
+import dev.etcdj.server.admission.quota.QuotaFile.Limit;
+import dev.etcdj.server.admission.quota.QuotaFile.Resource;
 
 /// A limit on the keys or the live bytes of a prefix.
 ///

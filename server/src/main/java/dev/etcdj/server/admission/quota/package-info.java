@@ -3,11 +3,12 @@
 /// Read in this order: [dev.etcdj.server.admission.quota.PrefixQuotas], `QuotaTable` (which quotas
 /// a key has), `Demand` (what a request asks of them), then `Quota` with `StoredQuota` and
 /// `RateQuota`. `KeyAllowance` and `DeletionMark` let Kubernetes delete objects of a full prefix.
+/// [QuotaFile] declares the limits, and [QuotaFileWatcher] follows that file.
 ///
 /// | thread        | does                                      | may block on |
 /// |---------------|-------------------------------------------|--------------|
 /// | a call's loop | reserves for a write, and releases        | nothing      |
-/// | quota-file    | replaces the limits                       | nothing      |
+/// | quota-file    | reads the file, replaces the limits       | the disk     |
 /// | any           | reads the use of each quota               | nothing      |
 ///
 /// The lock of `PrefixQuotas` guards the state of all quotas. It is held for a few lookups in the

@@ -1,12 +1,12 @@
 package dev.etcdj.server.backup.upload;
 
+import dev.etcdj.core.snapshot.SnapshotSource;
 import dev.etcdj.server.backup.archive.Backup;
 import dev.etcdj.server.backup.archive.BackupPoint;
 import dev.etcdj.server.backup.archive.BackupRetention;
 import dev.etcdj.server.backup.archive.LogHeader;
 import dev.etcdj.server.backup.archive.PartUpload;
 import dev.etcdj.server.backup.archive.SnapshotManifest;
-import dev.etcdj.server.durable.snapshot.SnapshotSource;
 import java.io.IOException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;

@@ -1,9 +1,9 @@
 package dev.etcdj.server.backup.upload;
 
 import dev.etcdj.core.consensus.raftnode.RaftView;
+import dev.etcdj.core.snapshot.SnapshotSource;
 import dev.etcdj.server.backup.archive.StateHash;
 import dev.etcdj.server.backup.archive.TimelineClaim;
-import dev.etcdj.server.durable.snapshot.SnapshotSource;
 import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;

@@ -6,19 +6,19 @@ import dev.etcdj.core.membership.Member;
 import dev.etcdj.core.membership.MemberIds;
 import dev.etcdj.core.membership.MemberJson;
 import dev.etcdj.server.cluster.version.ReleaseNumber;
-import dev.etcdj.server.cluster.version.Version;
 import dev.etcdj.server.config.ServerConfig;
-import dev.etcdj.server.consensus.peer.PeerClient;
-import dev.etcdj.server.consensus.peer.PeerIdentity;
-import dev.etcdj.server.consensus.peer.PeerServer;
+import dev.etcdj.server.config.Version;
+import dev.etcdj.server.config.hosts.Retries;
+import dev.etcdj.server.config.hosts.UrlComparison;
 import dev.etcdj.server.durable.InitialCluster;
 import dev.etcdj.server.durable.MemberLog;
 import dev.etcdj.server.durable.MemberStorage;
 import dev.etcdj.server.durable.RunningCluster;
 import dev.etcdj.server.durable.SecondClusterCheck;
 import dev.etcdj.server.durable.StartException;
-import dev.etcdj.server.membership.discovery.Retries;
-import dev.etcdj.server.membership.discovery.UrlComparison;
+import dev.etcdj.server.transport.peer.PeerClient;
+import dev.etcdj.server.transport.peer.PeerIdentity;
+import dev.etcdj.server.transport.peer.PeerServer;
 import java.net.URI;
 import java.net.UnknownHostException;
 import java.nio.charset.StandardCharsets;
@@ -57,6 +57,11 @@ public record RemoteCluster(PeerClient client) implements MemberStorage.Joining 
   private record PeerVersions(
       long id, @Nullable ReleaseNumber server, @Nullable ReleaseNumber cluster) {}
 
+  @Override
+  public InitialCluster listed(ServerConfig config) throws StartException {
+    return ClusterDiscovery.find(config);
+  }
+
   /// Fetches the IDs that the cluster has for the listed members (CLUS-14). A member that has run
   /// before must not join without its data, because it could vote twice in a term.
   ///
@@ -64,7 +69,7 @@ public record RemoteCluster(PeerClient client) implements MemberStorage.Joining 
   /// start only when all peers have responded or the time is up.
   @Override
   public InitialCluster join(ServerConfig config) throws StartException {
-    InitialCluster listed = InitialCluster.of(config);
+    InitialCluster listed = listed(config);
     List<URI> others = others(listed);
     Retries retries = new Retries(RETRY_LIMIT, RETRY_PAUSE);
     Set<Member> seen = new HashSet<>();

@@ -1,8 +1,8 @@
 /// The peer protocols with which a member that has no data enters a running cluster.
 ///
-/// Read in this order: [dev.etcdj.server.cluster.join.RemoteCluster] (fetches and checks the member
-/// list and the versions), [dev.etcdj.server.cluster.join.StoreRoute] (serves a copy of the store
-/// to a member that replaces its data), `StoreRequests` (the client of that route).
+/// Read in this order: [ClusterDiscovery] (finds the initial members), [RemoteCluster] (fetches and
+/// checks the member list and the versions), [StoreRoute] (serves a copy of the store to a member
+/// that replaces its data), `StoreRequests` (the client of that route).
 ///
 /// | thread              | does                                     | may block on |
 /// |---------------------|------------------------------------------|--------------|

@@ -9,7 +9,7 @@ import dev.etcdj.core.membership.Membership;
 import dev.etcdj.core.statemachine.state.ApplyResult;
 import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.proto.status.RpcError;
-import dev.etcdj.server.consensus.peer.PeerClient;
+import dev.etcdj.server.transport.peer.PeerClient;
 import io.netty.handler.codec.http.HttpHeaderNames;
 import java.nio.charset.StandardCharsets;
 import java.util.List;

@@ -4,8 +4,8 @@ import dev.etcdj.core.consensus.read.LinearizableReads;
 import dev.etcdj.core.membership.MemberIds;
 import dev.etcdj.core.membership.Membership;
 import dev.etcdj.core.statemachine.state.DowngradeJob;
-import dev.etcdj.server.consensus.peer.PeerServer;
 import dev.etcdj.server.transport.http.HttpReply;
+import dev.etcdj.server.transport.peer.PeerServer;
 import java.nio.charset.StandardCharsets;
 
 /// `GET /downgrade/enabled` on the peer port: an older member asks it before it joins (CLUS-114).

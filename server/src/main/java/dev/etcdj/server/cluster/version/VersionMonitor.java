@@ -11,7 +11,7 @@ import dev.etcdj.core.statemachine.state.DowngradeJob;
 import dev.etcdj.proto.etcdserverpb.InternalRaftRequest;
 import dev.etcdj.proto.membershippb.ClusterVersionSetRequest;
 import dev.etcdj.proto.membershippb.DowngradeInfoSetRequest;
-import dev.etcdj.server.consensus.peer.PeerClient;
+import dev.etcdj.server.transport.peer.PeerClient;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Comparator;

@@ -1,7 +1,7 @@
-/// Holds the server's version and decides the cluster version.
+/// Decides the cluster version.
 ///
-/// Read in this order: [Version], [VersionMonitor] (the leader proposes the lowest version of all
-/// members), [DowngradeRoute].
+/// Read in this order: [VersionMonitor] (the leader proposes the lowest version of all members),
+/// [DowngradeRoute].
 ///
 /// The monitor checks on the `timers` thread and when a leader's term begins.
 @NullMarked

@@ -1,16 +1,12 @@
 package dev.etcdj.server.config.flags;
 
-import dev.etcdj.proto.text.TextFiles;
+import static dev.etcdj.server.config.ConfigException.refused;
+
+import dev.etcdj.proto.text.NearestName;
 import dev.etcdj.server.config.ConfigException;
-import dev.etcdj.server.config.ConfigException.Kind;
 import dev.etcdj.server.config.flags.Setting.Given;
-import dev.etcdj.server.config.flags.YamlDocument.Plain;
-import java.io.IOException;
-import java.io.InputStream;
-import java.nio.charset.CharacterCodingException;
-import java.nio.file.AccessDeniedException;
-import java.nio.file.Files;
-import java.nio.file.NoSuchFileException;
+import dev.etcdj.server.config.yaml.YamlDocument;
+import dev.etcdj.server.config.yaml.YamlDocument.Plain;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -19,8 +15,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
-import org.yaml.snakeyaml.error.MarkedYAMLException;
-import org.yaml.snakeyaml.error.YAMLException;
 
 /// A file of settings in YAML or JSON. A setting stands under etcd's key or under the name of its
 /// flag, and upper and lower case are the same. As in etcd, an unknown key is no error.
@@ -28,7 +22,6 @@ import org.yaml.snakeyaml.error.YAMLException;
 /// @param given of two values for one setting, the later one counts
 /// @param warnings a sentence for each part of the file that may not mean what its author thinks
 record ConfigFile(List<Given<?>> given, List<String> warnings) {
-  private static final int MAX_BYTES = 1 << 20;
   private static final int MAX_UNKNOWN_KEYS = 100;
 
   /// A duration below this that is given without a unit was probably meant in another unit.
@@ -40,7 +33,7 @@ record ConfigFile(List<Given<?>> given, List<String> warnings) {
 
   /// @throws ConfigException in etcd's words, when the file cannot be read or holds a wrong value
   static ConfigFile read(Path file) throws ConfigException {
-    YamlDocument.Content document = parse(file);
+    YamlDocument.Content document = YamlDocument.read(file);
     Object content = document.root();
     if (content != null && !(content instanceof Map)) {
       throw wrongKind(content, "settings", "object");
@@ -140,33 +133,6 @@ record ConfigFile(List<Given<?>> given, List<String> warnings) {
     return text != null && text.equals(unset);
   }
 
-  /// The YAML document in `file`.
-  static YamlDocument.Content parse(Path file) throws ConfigException {
-    try (InputStream in = Files.newInputStream(file)) {
-      byte[] bytes = in.readNBytes(MAX_BYTES + 1);
-      if (bytes.length > MAX_BYTES) {
-        throw refused("read %s: a configuration file has at most 1 MiB".formatted(file));
-      }
-      return YamlDocument.read(TextFiles.decodeStrictly(bytes));
-    } catch (NoSuchFileException e) {
-      throw refused("open %s: no such file or directory".formatted(file));
-    } catch (AccessDeniedException e) {
-      throw refused("open %s: permission denied".formatted(file));
-    } catch (CharacterCodingException e) {
-      throw refused(
-          "error converting YAML to JSON: yaml: %s is not valid UTF-8: save it as UTF-8"
-              .formatted(file));
-    } catch (IOException e) {
-      throw refused("read %s: %s".formatted(file, e.getMessage()));
-    } catch (MarkedYAMLException e) {
-      throw refused(
-          "error converting YAML to JSON: yaml: line %d: %s"
-              .formatted(e.getProblemMark().getLine() + 1, e.getProblem()));
-    } catch (YAMLException e) {
-      throw refused("error converting YAML to JSON: yaml: " + e.getMessage());
-    }
-  }
-
   /// The value at a path of keys; null when one of them is missing.
   private static @Nullable Object find(@Nullable Object content, String path)
       throws ConfigException {
@@ -232,9 +198,5 @@ record ConfigFile(List<Given<?>> given, List<String> warnings) {
     return refused(
         "error unmarshaling JSON: while decoding JSON: json: cannot unmarshal %s into %s of type %s"
             .formatted(found, where, expected));
-  }
-
-  private static ConfigException refused(String message) {
-    return new ConfigException(Kind.CHECK, message);
   }
 }

@@ -1,5 +1,6 @@
 package dev.etcdj.server.config.flags;
 
+import dev.etcdj.proto.text.NearestName;
 import dev.etcdj.server.config.ConfigException;
 import dev.etcdj.server.config.ConfigException.Kind;
 import dev.etcdj.server.config.flags.Setting.Given;

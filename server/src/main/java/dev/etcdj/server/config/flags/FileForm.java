@@ -1,6 +1,7 @@
 package dev.etcdj.server.config.flags;
 
-import dev.etcdj.server.config.flags.YamlDocument.Plain;
+import dev.etcdj.server.config.yaml.YamlDocument;
+import dev.etcdj.server.config.yaml.YamlDocument.Plain;
 import java.math.BigDecimal;
 import java.util.List;
 import java.util.stream.Collectors;
@@ -49,7 +50,7 @@ enum FileForm {
   }
 
   private static boolean isScalar(@Nullable Object value) {
-    return TEXT.text(value) != null;
+    return YamlDocument.text(value) != null;
   }
 
   private static String whole(Number number, String unit, String otherwise) {

@@ -1,5 +1,6 @@
 package dev.etcdj.server.config.flags;
 
+import dev.etcdj.proto.text.NearestName;
 import java.util.List;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;

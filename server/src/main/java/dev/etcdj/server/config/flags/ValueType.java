@@ -1,5 +1,6 @@
 package dev.etcdj.server.config.flags;
 
+import dev.etcdj.proto.text.GoNumbers;
 import dev.etcdj.server.config.ByteSizes;
 import dev.etcdj.server.config.Durations;
 import dev.etcdj.server.config.Feature;

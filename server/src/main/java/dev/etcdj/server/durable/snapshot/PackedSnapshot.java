@@ -1,5 +1,6 @@
 package dev.etcdj.server.durable.snapshot;
 
+import dev.etcdj.core.snapshot.SnapshotSource;
 import dev.etcdj.mvcc.backend.BulkIo;
 import dev.etcdj.mvcc.backend.ReadView;
 import dev.etcdj.raft.log.Snapshot;

@@ -1,5 +1,6 @@
 package dev.etcdj.server.durable.snapshot;
 
+import dev.etcdj.core.snapshot.SnapshotSource;
 import dev.etcdj.core.statemachine.apply.ApplyLoop;
 import dev.etcdj.core.statemachine.state.ClusterMembership;
 import dev.etcdj.core.statemachine.state.ReplicatedState;

@@ -1,5 +1,6 @@
 package dev.etcdj.server.durable.snapshot;
 
+import dev.etcdj.core.snapshot.SnapshotSource;
 import dev.etcdj.mvcc.backend.Backend;
 import dev.etcdj.mvcc.backend.Bucket;
 import dev.etcdj.mvcc.backend.BulkIo;

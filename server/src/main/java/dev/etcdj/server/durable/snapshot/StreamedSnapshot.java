@@ -1,5 +1,6 @@
 package dev.etcdj.server.durable.snapshot;
 
+import dev.etcdj.core.snapshot.SnapshotSource;
 import dev.etcdj.mvcc.backend.ReadView;
 import dev.etcdj.mvcc.bbolt.BboltWriter;
 import dev.etcdj.proto.check.StorageException;

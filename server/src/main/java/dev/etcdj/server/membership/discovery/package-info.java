@@ -1,7 +1,7 @@
 /// Finds the members of a new cluster when `--initial-cluster` does not list them.
 ///
 /// Read in this order: [SrvDiscovery] (DNS SRV records), [RegistryDiscovery] (a registry in another
-/// etcd), [UrlComparison] (matches host names with addresses), [Retries].
+/// etcd).
 ///
 /// The code runs on the starting thread and blocks on the network.
 @NullMarked

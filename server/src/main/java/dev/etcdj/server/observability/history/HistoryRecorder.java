@@ -11,7 +11,7 @@ import dev.etcdj.proto.etcdjpb.TopEntry;
 import dev.etcdj.proto.etcdjpb.TopResponse;
 import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.proto.status.RpcError;
-import dev.etcdj.server.cluster.version.Version;
+import dev.etcdj.server.config.Version;
 import dev.etcdj.server.observability.history.HistoryFile.Slot;
 import dev.etcdj.server.observability.requests.RequestText;
 import java.time.InstantSource;

@@ -3,7 +3,7 @@ package dev.etcdj.server.observability.metrics;
 import com.google.common.base.Splitter;
 import com.google.common.base.Suppliers;
 import dev.etcdj.server.admission.quota.PrefixQuotas;
-import dev.etcdj.server.cluster.version.Version;
+import dev.etcdj.server.config.Version;
 import dev.etcdj.server.transport.http.ConnectionCounts;
 import dev.etcdj.server.transport.http.HealthCounts;
 import dev.etcdj.server.transport.http.HttpReply;

@@ -1,6 +1,6 @@
 package dev.etcdj.server.observability.metrics;
 
-import dev.etcdj.server.consensus.peer.PeerMetrics;
+import dev.etcdj.server.transport.peer.PeerMetrics;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 

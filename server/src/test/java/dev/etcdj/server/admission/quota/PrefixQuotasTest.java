@@ -1,8 +1,8 @@
 package dev.etcdj.server.admission.quota;
 
-import static dev.etcdj.server.config.flags.QuotaFile.Resource.KEYS;
-import static dev.etcdj.server.config.flags.QuotaFile.Resource.LIVE_BYTES;
-import static dev.etcdj.server.config.flags.QuotaFile.Resource.WRITE_BYTES_PER_SECOND;
+import static dev.etcdj.server.admission.quota.QuotaFile.Resource.KEYS;
+import static dev.etcdj.server.admission.quota.QuotaFile.Resource.LIVE_BYTES;
+import static dev.etcdj.server.admission.quota.QuotaFile.Resource.WRITE_BYTES_PER_SECOND;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
@@ -24,8 +24,8 @@ import dev.etcdj.server.admission.quota.PrefixQuotas.Decision;
 import dev.etcdj.server.admission.quota.PrefixQuotas.Refusal;
 import dev.etcdj.server.admission.quota.PrefixQuotas.Reservation;
 import dev.etcdj.server.admission.quota.PrefixQuotas.Use;
-import dev.etcdj.server.config.flags.QuotaFile.Limit;
-import dev.etcdj.server.config.flags.QuotaFile.Resource;
+import dev.etcdj.server.admission.quota.QuotaFile.Limit;
+import dev.etcdj.server.admission.quota.QuotaFile.Resource;
 import dev.etcdj.server.durable.OfflineKeys;
 import java.util.List;
 import org.junit.jupiter.api.Test;

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.etcdj.core.consensus.raftnode.RaftView;
+import dev.etcdj.core.snapshot.SnapshotSource;
 import dev.etcdj.raft.Role;
 import dev.etcdj.raft.log.Bytes;
 import dev.etcdj.raft.log.ConfState;
@@ -20,7 +21,6 @@ import dev.etcdj.server.backup.archive.SnapshotManifest;
 import dev.etcdj.server.backup.archive.StateHash;
 import dev.etcdj.server.backup.archive.TimelineClaim;
 import dev.etcdj.server.backup.store.ObjectStore;
-import dev.etcdj.server.durable.snapshot.SnapshotSource;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;

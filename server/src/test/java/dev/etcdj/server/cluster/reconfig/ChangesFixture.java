@@ -3,7 +3,7 @@ package dev.etcdj.server.cluster.reconfig;
 import dev.etcdj.core.consensus.propose.Connections;
 import dev.etcdj.core.statemachine.apply.Machine;
 import dev.etcdj.core.statemachine.state.ApplyResult;
-import dev.etcdj.server.consensus.peer.PeerClient;
+import dev.etcdj.server.transport.peer.PeerClient;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;

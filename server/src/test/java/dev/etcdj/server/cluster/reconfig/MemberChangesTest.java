@@ -11,7 +11,7 @@ import dev.etcdj.core.statemachine.apply.ScriptedRaft;
 import dev.etcdj.core.statemachine.state.ApplyResult;
 import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.proto.status.RpcError;
-import dev.etcdj.server.consensus.peer.PeerClient;
+import dev.etcdj.server.transport.peer.PeerClient;
 import io.netty.handler.codec.http.EmptyHttpHeaders;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;

@@ -5,9 +5,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
+import dev.etcdj.server.cluster.join.ClusterDiscovery;
 import dev.etcdj.server.config.ConfigException;
 import dev.etcdj.server.config.ServerConfig;
-import dev.etcdj.server.durable.InitialCluster;
 import dev.etcdj.server.durable.StartException;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -105,7 +105,7 @@ class RecordedRefusalsTest {
     try {
       if (new ConfigLoader(each.variables(), "").load(arguments)
           instanceof ConfigLoader.Request.Run(ServerConfig config)) {
-        var _ = InitialCluster.of(config);
+        var _ = ClusterDiscovery.find(config);
       }
       return "started";
     } catch (StartException e) {

@@ -31,8 +31,8 @@ import dev.etcdj.raft.log.ConfState;
 import dev.etcdj.raft.log.Entry;
 import dev.etcdj.raft.log.EntryType;
 import dev.etcdj.raft.log.HardState;
-import dev.etcdj.server.cluster.version.Version;
 import dev.etcdj.server.config.ServerConfig;
+import dev.etcdj.server.config.Version;
 import dev.etcdj.server.durable.DataDir;
 import dev.etcdj.server.durable.InitialCluster;
 import dev.etcdj.server.durable.MemberStorage;
@@ -84,6 +84,11 @@ class ConversionTest {
     @Override
     public InitialCluster join(ServerConfig config) {
       throw new AssertionError("the member has a WAL");
+    }
+
+    @Override
+    public InitialCluster listed(ServerConfig settings) throws StartException {
+      return InitialCluster.of(settings);
     }
 
     @Override

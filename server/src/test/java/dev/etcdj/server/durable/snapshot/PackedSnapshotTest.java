@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
+import dev.etcdj.core.snapshot.SnapshotSource;
 import dev.etcdj.mvcc.KvStore;
 import dev.etcdj.mvcc.LeaseAttachments;
 import dev.etcdj.mvcc.WriteTxn;

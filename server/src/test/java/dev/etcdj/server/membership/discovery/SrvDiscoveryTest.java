@@ -4,10 +4,10 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.etcdj.server.cluster.join.ClusterDiscovery;
 import dev.etcdj.server.config.ClusterConfig;
 import dev.etcdj.server.config.IdentityConfig;
 import dev.etcdj.server.config.ServerConfig;
-import dev.etcdj.server.durable.InitialCluster;
 import dev.etcdj.server.integration.UnlistedMembers;
 import dev.etcdj.testkit.FreePorts;
 import java.io.IOException;
@@ -69,7 +69,7 @@ class SrvDiscoveryTest {
             .build();
     assertEquals(
         List.of("http://localhost:2380"),
-        InitialCluster.of(config).members().getFirst().peerUrls());
+        ClusterDiscovery.find(config).members().getFirst().peerUrls());
   }
 
   @Test

@@ -10,7 +10,7 @@ import dev.etcdj.proto.etcdserverpb.KVGrpc;
 import dev.etcdj.proto.etcdserverpb.LeaseGrpc;
 import dev.etcdj.proto.etcdserverpb.MaintenanceGrpc;
 import dev.etcdj.proto.etcdserverpb.WatchGrpc;
-import dev.etcdj.server.consensus.peer.PeerMetrics;
+import dev.etcdj.server.transport.peer.PeerMetrics;
 import io.grpc.Metadata;
 import io.grpc.ServerStreamTracer;
 import io.grpc.Status;

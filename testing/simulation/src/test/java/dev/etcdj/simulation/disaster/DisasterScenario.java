@@ -5,10 +5,10 @@ import static dev.etcdj.simulation.disaster.PodWorld.MILLI;
 import static dev.etcdj.simulation.disaster.PodWorld.SECOND;
 
 import dev.etcdj.server.autojoin.Advice;
-import dev.etcdj.server.autojoin.OperatorRequest;
 import dev.etcdj.server.backup.archive.Backup;
 import dev.etcdj.server.backup.archive.BackupPoint;
 import dev.etcdj.server.backup.upload.BackupHealth;
+import dev.etcdj.server.durable.joinfiles.OperatorRequest;
 import dev.etcdj.simulation.disaster.Share.Fault;
 import java.util.ArrayList;
 import java.util.Collections;

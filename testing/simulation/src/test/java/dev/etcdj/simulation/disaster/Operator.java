@@ -3,13 +3,13 @@ package dev.etcdj.simulation.disaster;
 import static dev.etcdj.simulation.disaster.PodWorld.SECOND;
 
 import dev.etcdj.server.autojoin.Advice;
-import dev.etcdj.server.autojoin.AutoJoinFiles;
-import dev.etcdj.server.autojoin.OperatorRequest;
 import dev.etcdj.server.backup.archive.Backup;
 import dev.etcdj.server.backup.archive.BackupPoint;
 import dev.etcdj.server.backup.upload.BackupHealth;
 import dev.etcdj.server.durable.Fence;
 import dev.etcdj.server.durable.StartException;
+import dev.etcdj.server.durable.joinfiles.AutoJoinFiles;
+import dev.etcdj.server.durable.joinfiles.OperatorRequest;
 import java.io.IOException;
 import java.util.HashSet;
 import java.util.List;

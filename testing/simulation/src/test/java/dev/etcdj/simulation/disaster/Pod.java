@@ -6,7 +6,7 @@ import dev.etcdj.core.membership.Membership;
 import dev.etcdj.server.config.ConfigException;
 import dev.etcdj.server.config.ServerConfig;
 import dev.etcdj.server.durable.InitialCluster;
-import dev.etcdj.server.member.core.MemberCore;
+import dev.etcdj.server.member.assembly.MemberCore;
 import java.net.URI;
 import java.util.List;
 import java.util.SplittableRandom;

@@ -15,7 +15,6 @@ import dev.etcdj.mvcc.backend.MemoryBackend;
 import dev.etcdj.raft.check.LostEntries;
 import dev.etcdj.raft.trace.TraceSink;
 import dev.etcdj.server.autojoin.AutoJoin;
-import dev.etcdj.server.autojoin.AutoJoinFiles;
 import dev.etcdj.server.autojoin.AutoJoinStart;
 import dev.etcdj.server.autojoin.JoinBackup;
 import dev.etcdj.server.autojoin.JoinContext;
@@ -28,8 +27,9 @@ import dev.etcdj.server.durable.MemberStorage;
 import dev.etcdj.server.durable.RecoveryRevision;
 import dev.etcdj.server.durable.SecondClusterCheck;
 import dev.etcdj.server.durable.StartException;
+import dev.etcdj.server.durable.joinfiles.AutoJoinFiles;
 import dev.etcdj.server.durable.snapshot.SnapshotInstall;
-import dev.etcdj.server.member.core.MemberCore;
+import dev.etcdj.server.member.assembly.MemberCore;
 import dev.etcdj.simulation.check.Broken;
 import dev.etcdj.simulation.disk.Disk;
 import dev.etcdj.simulation.world.Timeline;
@@ -212,7 +212,15 @@ final class PodProcess implements AutoJoin.Host {
     try {
       storage =
           MemberStorage.open(
-              plan.config(), created, volume.files, WAL, 1 << 20, backend, install, this::raise);
+              plan.config(),
+              created,
+              volume.files,
+              WAL,
+              1 << 20,
+              backend,
+              install,
+              this::raise,
+              InitialCluster::of);
     } catch (StartException refused) {
       if (refused.getMessage().contains("was replaced")) {
         exitAsReplaced();

@@ -2,7 +2,7 @@ package dev.etcdj.simulation.disaster;
 
 import dev.etcdj.core.membership.Member;
 import dev.etcdj.server.autojoin.WantedSize;
-import dev.etcdj.server.member.core.Limits;
+import dev.etcdj.server.member.assembly.Limits;
 import dev.etcdj.simulation.check.Broken;
 import dev.etcdj.simulation.world.Scenario;
 import dev.etcdj.simulation.world.Timeline;

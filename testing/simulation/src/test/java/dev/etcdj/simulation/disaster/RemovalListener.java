@@ -4,14 +4,14 @@ import dev.etcdj.core.statemachine.apply.ApplyListener;
 import dev.etcdj.core.statemachine.state.LeaseListener;
 import dev.etcdj.mvcc.KvStore;
 import dev.etcdj.mvcc.StoreMetrics;
-import dev.etcdj.server.member.core.CoreListener;
+import dev.etcdj.server.member.assembly.MemberListener;
 import dev.etcdj.wal.WalWriter;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 
 /// Passes on that a member was removed or has failed, and ignores the rest.
 record RemovalListener(Runnable onRemoved, Consumer<Throwable> onFailed)
-    implements CoreListener, WalWriter.WalMetrics {
+    implements MemberListener, WalWriter.WalMetrics {
   @Override
   public void removed() {
     onRemoved.run();

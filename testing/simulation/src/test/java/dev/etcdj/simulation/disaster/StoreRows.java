@@ -1,12 +1,12 @@
 package dev.etcdj.simulation.disaster;
 
+import dev.etcdj.core.snapshot.SnapshotSource;
 import dev.etcdj.mvcc.backend.Backend;
 import dev.etcdj.mvcc.backend.Bucket;
 import dev.etcdj.mvcc.backend.ReadView;
 import dev.etcdj.mvcc.backend.WriteBatch;
 import dev.etcdj.raft.log.Snapshot;
 import dev.etcdj.server.durable.snapshot.AppliedSnapshot;
-import dev.etcdj.server.durable.snapshot.SnapshotSource;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;

@@ -17,9 +17,9 @@ final class DisasterMutants {
               SERVER + "autojoin/AutoJoinStart.java",
               "after(RESTORE_RETRY_NANOS, this::beginRound);",
               "after(RESTORE_RETRY_NANOS, () -> { files.clear(); beginRound(); });",
-              SERVER + "autojoin/AutoJoinFiles.java",
+              SERVER + "durable/joinfiles/AutoJoinFiles.java",
               "public boolean isJoining() {",
-              "void clear() throws IOException { Folders.delete(files, member); }"
+              "public void clear() throws IOException { Folders.delete(files, member); }"
                   + "public boolean isJoining() {"),
           Mutant.ofRule(
               Rule.HEALTH,

@@ -15,7 +15,7 @@ final class ReactionMutants {
           Mutant.ofPeerContract(
               "at most once",
               "reaction: send a Raft message again after its connection broke",
-              SERVER + "consensus/peer/PeerClient.java",
+              SERVER + "transport/peer/PeerClient.java",
               "return repeatsPosts ||",
               "return path.equals(\"/raft\") || repeatsPosts ||"),
           Mutant.ofSharedCondition(

@@ -6,7 +6,7 @@ import dev.etcdj.server.admission.Backlog;
 import dev.etcdj.server.admission.memory.MemoryBudget;
 import dev.etcdj.server.admission.memory.MemoryPool;
 import dev.etcdj.server.admission.memory.ProcessMemory;
-import dev.etcdj.server.member.core.Limits;
+import dev.etcdj.server.member.assembly.Limits;
 import dev.etcdj.simulation.world.Timeline;
 import java.util.ArrayDeque;
 import java.util.ArrayList;

@@ -30,8 +30,8 @@ import dev.etcdj.server.durable.MemberStorage;
 import dev.etcdj.server.durable.StartException;
 import dev.etcdj.server.durable.snapshot.SnapshotInstall;
 import dev.etcdj.server.durable.snapshot.SnapshotTaker;
-import dev.etcdj.server.member.core.CoreListener;
-import dev.etcdj.server.member.core.MemberCore;
+import dev.etcdj.server.member.assembly.MemberCore;
+import dev.etcdj.server.member.assembly.MemberListener;
 import dev.etcdj.simulation.check.Broken;
 import dev.etcdj.simulation.disk.Disk;
 import dev.etcdj.wal.Wal;
@@ -586,7 +586,7 @@ public final class Member {
   }
 
   /// Tells the checks what happens in the core.
-  private final class ListenerOfLife implements CoreListener {
+  private final class ListenerOfLife implements MemberListener {
     private final int ofLife;
 
     ListenerOfLife(int ofLife) {

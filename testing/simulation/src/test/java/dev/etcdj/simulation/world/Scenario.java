@@ -4,7 +4,7 @@ import dev.etcdj.core.node.NodeLimits;
 import dev.etcdj.server.admission.Admission;
 import dev.etcdj.server.admission.memory.MemoryPool;
 import dev.etcdj.server.admission.memory.SizeLimits;
-import dev.etcdj.server.member.core.Limits;
+import dev.etcdj.server.member.assembly.Limits;
 import java.util.random.RandomGenerator;
 
 /// What kind of world a seed makes: how many members, their settings, which faults may happen.

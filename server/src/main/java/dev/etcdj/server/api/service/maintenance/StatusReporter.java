@@ -16,7 +16,7 @@ import dev.etcdj.proto.etcdserverpb.StatusResponse;
 import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.proto.status.RpcError;
 import dev.etcdj.server.cluster.health.MemberHealth;
-import dev.etcdj.server.cluster.version.Version;
+import dev.etcdj.server.config.Version;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;

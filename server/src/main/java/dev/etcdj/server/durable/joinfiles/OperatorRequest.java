@@ -1,0 +1,27 @@
+package dev.etcdj.server.durable.joinfiles;
+
+/// What `etcdutl-j` asks of a running member, through a file in its data directory. The member
+/// obeys only if its own advice is that step, unless the request is forced.
+public enum OperatorRequest {
+  /// Continue as the only voter.
+  RECOVER_QUORUM("recover-quorum"),
+  /// Rename the data, and start again as an empty member.
+  SET_ASIDE("set-aside");
+
+  private final String label;
+
+  OperatorRequest(String label) {
+    this.label = label;
+  }
+
+  /// The name of the command and of its file.
+  public String label() {
+    return label;
+  }
+
+  public String command(String dataDir) {
+    boolean plain = dataDir.matches("[\\w./+:@-]*");
+    return "etcdutl-j %s --data-dir=%s"
+        .formatted(label, plain ? dataDir : "'" + dataDir.replace("'", "'\\''") + "'");
+  }
+}
