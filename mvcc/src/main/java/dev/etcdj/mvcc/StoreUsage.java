@@ -3,6 +3,10 @@ package dev.etcdj.mvcc;
 import com.google.protobuf.ByteString;
 import dev.etcdj.mvcc.index.IndexSums;
 import dev.etcdj.mvcc.index.IndexSums.Sums;
+import dev.etcdj.proto.etcdjpb.PrefixUsage;
+import dev.etcdj.proto.etcdjpb.UsageRequest;
+import dev.etcdj.proto.etcdjpb.UsageResponse;
+import dev.etcdj.proto.text.KeySeparators;
 import java.util.Arrays;
 import java.util.List;
 import java.util.function.IntPredicate;
@@ -16,6 +20,8 @@ public final class StoreUsage {
 
   /// The deepest level that [#list] returns, whatever it is asked for.
   public static final int MAX_DEPTH = 32;
+
+  private static final int DEFAULT_LIMIT = 1_000;
 
   /// The empty key is no client's: it marks a row that only carries a revision.
   private static final byte[] LEAST_KEY = {0};
@@ -33,6 +39,15 @@ public final class StoreUsage {
   public record Prefix(ByteString prefix, int depth, long keys, long liveBytes, long historyBytes) {
     public long totalBytes() {
       return liveBytes + historyBytes;
+    }
+
+    public PrefixUsage message() {
+      return PrefixUsage.newBuilder()
+          .setPrefix(prefix)
+          .setKeys(keys)
+          .setLiveBytes(liveBytes)
+          .setHistoryBytes(historyBytes)
+          .build();
     }
   }
 
@@ -60,6 +75,21 @@ public final class StoreUsage {
   /// The lengths of `key` and its value; 0 if the key does not exist. Costs O(log n).
   public long liveBytesOf(ByteString key) {
     return sums.liveBytesOf(key.toByteArray());
+  }
+
+  /// Answers `Inspect.Usage`, without the header.
+  ///
+  /// @throws IllegalArgumentException if the separators are not valid
+  public UsageResponse list(UsageRequest request) {
+    int limit = request.getLimit() == 0 ? DEFAULT_LIMIT : request.getLimit();
+    KeySeparators separators = KeySeparators.orSlash(request.getSeparators());
+    Listing listing = list(request.getPrefix(), separators::contains, request.getDepth(), limit);
+    return UsageResponse.newBuilder()
+        .setTotal(listing.total().message())
+        .addAllPrefixes(listing.prefixes().stream().map(Prefix::message).toList())
+        .setSeparators(ByteString.copyFromUtf8(separators.characters()))
+        .setMore(listing.more())
+        .build();
   }
 
   /// Lists the largest prefixes below `prefix`, by live and history bytes together. A segment ends

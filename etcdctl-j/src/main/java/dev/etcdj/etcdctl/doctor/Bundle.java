@@ -16,7 +16,9 @@ import dev.etcdj.etcdctl.slow.SlowReport;
 import dev.etcdj.etcdctl.text.ErrorText;
 import dev.etcdj.proto.etcdjpb.HistoryResponse;
 import dev.etcdj.proto.etcdjpb.HistorySample;
+import dev.etcdj.proto.etcdjpb.UsageRequest;
 import dev.etcdj.proto.status.EtcdException;
+import dev.etcdj.proto.text.KeySeparators;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.channels.Channels;
@@ -44,8 +46,10 @@ import java.util.zip.ZipOutputStream;
 /// no secret settings; credentials in URLs are removed here as well.
 final class Bundle {
   private static final Pattern URL_CREDENTIALS = Pattern.compile("(?<=://)[^/\\s\"]+@");
-  private static final int USAGE_DEPTH = 3;
   private static final int LISTED = 500;
+  private static final int USAGE_DEPTH = 3;
+  private static final UsageRequest USAGE =
+      UsageReport.request(ByteString.EMPTY, KeySeparators.SLASH, USAGE_DEPTH, LISTED);
 
   private Bundle() {}
 
@@ -74,13 +78,7 @@ final class Bundle {
     files.put("doctor.json", json(() -> report));
     if (!diagnosis.members().isEmpty()) {
       files.put("slow.json", json(() -> SlowReport.read(cluster, LISTED, Duration.ZERO)));
-      files.put(
-          "du.json",
-          json(
-              () ->
-                  cluster.first(
-                      member ->
-                          UsageReport.read(member, ByteString.EMPTY, USAGE_DEPTH, LISTED, 0))));
+      files.put("du.json", json(() -> cluster.first(member -> UsageReport.read(member, USAGE, 0))));
     }
     for (int i = 0; i < examination.checkups().size(); i++) {
       MemberCheckup member = examination.checkups().get(i);

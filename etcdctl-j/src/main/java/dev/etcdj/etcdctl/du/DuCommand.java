@@ -1,6 +1,5 @@
 package dev.etcdj.etcdctl.du;
 
-import com.google.protobuf.ByteString;
 import dev.etcdj.etcdctl.command.CtlCommand;
 import dev.etcdj.etcdctl.command.Session;
 import dev.etcdj.etcdctl.console.Failure;
@@ -11,14 +10,23 @@ import dev.etcdj.etcdctl.inspect.MemberInspector;
 import dev.etcdj.etcdctl.inspect.Reply;
 import dev.etcdj.etcdctl.output.Printer;
 import dev.etcdj.etcdctl.text.RawText;
+import dev.etcdj.proto.etcdjpb.UsageRequest;
 import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.proto.text.KeySeparators;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.function.Function;
 
 /// `du`: shows the keys and bytes in the store by prefix. etcdctl has no such command.
 public final class DuCommand implements CtlCommand {
+  /// The flags that `etcdutl-j du` has too.
+  public static final List<Flag> LISTING_FLAGS =
+      List.of(
+          Flag.number("depth", 2, "number of path segments to list below the prefix"),
+          Flag.number("limit", 50, "maximum number of prefixes; the largest are listed"),
+          Flag.text("separators", "/", "characters that end a path segment, such as /:."));
+
   @Override
   public String name() {
     return "du";
@@ -44,31 +52,26 @@ public final class DuCommand implements CtlCommand {
 
   @Override
   public List<Flag> flags() {
-    return List.of(
-        Flag.bool("cluster", "show the store of each member, not only of the first that responds"),
-        Flag.number("depth", 2, "number of path segments to list below the prefix"),
-        Flag.number("limit", 50, "maximum number of prefixes; the largest are listed"),
+    List<Flag> flags = new ArrayList<>(LISTING_FLAGS);
+    flags.add(
+        Flag.bool("cluster", "show the store of each member, not only of the first that responds"));
+    flags.add(
         Flag.number(
             "scan-limit-mb",
             256,
-            "megabytes to read at most from a member that keeps no account (if 0, none are read)"),
-        Flag.text("separators", "/", "characters that end a path segment, such as /:."));
+            "megabytes to read at most from a member that keeps no account (if 0, none are read)"));
+    return flags;
   }
 
   @Override
   public int run(Arguments arguments, Session session) {
-    if (arguments.size() > 1) {
-      throw new Failure(Failure.BAD_ARGS, "du command accepts at most one prefix");
-    }
-    ByteString prefix = RawText.bytes(arguments.size() == 0 ? "" : arguments.at(0));
-    KeySeparators separators = separators(arguments);
-    int depth = arguments.atLeast("depth", 0);
-    int limit = arguments.atLeast("limit", 1);
+    Failure.require(arguments.size() <= 1, "du command accepts at most one prefix");
+    UsageRequest request = request(arguments, arguments.size() == 0 ? "" : arguments.at(0));
     long scanBytes = arguments.atLeast("scan-limit-mb", 0) * 1_000_000L;
     Printer printer = session.reportPrinter();
     ClusterInspector cluster = session.inspector(arguments.is("cluster"));
     Function<MemberInspector, UsageReport> read =
-        member -> UsageReport.read(member, prefix, separators, depth, limit, scanBytes);
+        member -> UsageReport.read(member, request, scanBytes);
     List<Reply<UsageReport>> replies;
     try {
       replies =
@@ -97,9 +100,14 @@ public final class DuCommand implements CtlCommand {
     return 0;
   }
 
-  private static KeySeparators separators(Arguments arguments) {
+  /// Returns what the [#LISTING_FLAGS] ask for.
+  public static UsageRequest request(Arguments arguments, String prefix) {
     try {
-      return new KeySeparators(arguments.text("separators"));
+      return UsageReport.request(
+          RawText.bytes(prefix),
+          new KeySeparators(arguments.text("separators")),
+          arguments.atLeast("depth", 0),
+          arguments.atLeast("limit", 1));
     } catch (IllegalArgumentException e) {
       throw new Failure(Failure.BAD_ARGS, "--" + e.getMessage());
     }

@@ -60,48 +60,36 @@ public record UsageReport(
     }
   }
 
-  /// Reads the usage with the slash as the separator.
-  public static UsageReport read(
-      MemberInspector member, ByteString prefix, int depth, int limit, long scanBytes) {
-    return read(member, prefix, KeySeparators.SLASH, depth, limit, scanBytes);
+  /// @param limit the most prefixes to list
+  public static UsageRequest request(
+      ByteString prefix, KeySeparators separators, int depth, int limit) {
+    return UsageRequest.newBuilder()
+        .setPrefix(prefix)
+        .setSeparators(ByteString.copyFromUtf8(separators.characters()))
+        .setDepth(depth)
+        .setLimit(limit)
+        .build();
   }
 
-  /// Asks `member` for its account. If it keeps none, does not show it to this user, or ignores the
-  /// separators, reads the keys instead.
+  /// Asks `member` for its account. If it keeps none, or does not show it to this user, reads the
+  /// keys instead.
   ///
-  /// @param limit the most prefixes to list
   /// @param scanBytes how much may be read in that case; 0 forbids it
   /// @throws dev.etcdj.proto.status.EtcdException if a call fails
-  public static UsageReport read(
-      MemberInspector member,
-      ByteString prefix,
-      KeySeparators separators,
-      int depth,
-      int limit,
-      long scanBytes) {
-    UsageRequest request =
-        UsageRequest.newBuilder()
-            .setPrefix(prefix)
-            .setSeparators(ByteString.copyFromUtf8(separators.characters()))
-            .setDepth(depth)
-            .setLimit(limit)
-            .build();
+  public static UsageReport read(MemberInspector member, UsageRequest request, long scanBytes) {
     Reply<UsageResponse> reply = Reply.of(member, _ -> member.usage(request));
-    String reason;
-    if (reply.isUnsupported() || reply.isDenied()) {
-      reason = reply.isDenied() ? "reports its usage only to root" : "does not report its usage";
-    } else if (KeySeparators.orSlash(reply.get().getSeparators()).equals(separators)) {
+    if (scanBytes == 0 || !(reply.isUnsupported() || reply.isDenied())) {
       return new UsageReport(member.name(), request, reply.get(), false, true, List.of());
-    } else {
-      reason = "runs a release that splits keys only at slashes";
     }
-    if (scanBytes == 0) {
-      List<String> notes = List.of(member.name() + " " + reason + ".");
-      return new UsageReport(member.name(), request, reply.get(), false, true, notes);
-    }
-    UsageScan scan = new UsageScan(prefix, separators, depth);
+    String reason =
+        reply.isDenied() ? "reports its usage only to root" : "does not report its usage";
+    UsageScan scan =
+        new UsageScan(
+            request.getPrefix(),
+            KeySeparators.orSlash(request.getSeparators()),
+            request.getDepth());
     boolean complete = scan.run(member, scanBytes);
-    UsageResponse usage = scan.result(limit);
+    UsageResponse usage = scan.result(request.getLimit());
     List<String> notes = new ArrayList<>();
     notes.add(
         "%s %s, so %s keys with %s were read from it. The size of their history is missing."

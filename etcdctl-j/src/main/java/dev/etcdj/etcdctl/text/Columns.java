@@ -1,11 +1,13 @@
 package dev.etcdj.etcdctl.text;
 
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
+import java.util.stream.Stream;
 
-/// A table without a frame.
+/// A table as lines of text, with a frame or without.
 ///
-/// @param alignment a letter for each column: `l` for left, `r` for right
+/// @param alignment a letter for each column: `l` for left, `c` for centred, `r` for right
 /// @param rows each with one cell for each title
 public record Columns(String alignment, List<String> titles, List<List<String>> rows) {
   /// A longer cell shifts the rest of its row instead of widening the column.
@@ -13,25 +15,57 @@ public record Columns(String alignment, List<String> titles, List<List<String>> 
 
   /// Returns the titles and then the rows.
   public List<String> lines() {
-    List<List<String>> all = new ArrayList<>(List.of(titles));
-    all.addAll(rows);
-    int[] widths = new int[titles.size()];
-    for (List<String> row : all) {
-      for (int column = 0; column < widths.length; column++) {
-        widths[column] = Math.max(widths[column], Math.min(length(row.get(column)), MAX_WIDTH));
-      }
+    int[] widths = widths(MAX_WIDTH);
+    List<String> lines = new ArrayList<>();
+    for (List<String> row : all()) {
+      lines.add(String.join("  ", padded(row, widths, alignment)).stripTrailing());
     }
-    return all.stream().map(row -> line(row, widths)).toList();
+    return lines;
   }
 
-  private String line(List<String> row, int[] widths) {
+  /// Returns a table in the frame of etcd's tools, with centred titles and cells at the right.
+  public static List<String> framed(List<String> titles, List<List<String>> rows) {
+    Columns table = new Columns("r".repeat(titles.size()), titles, rows);
+    int[] widths = table.widths(Integer.MAX_VALUE);
+    List<String> dashes = Arrays.stream(widths).mapToObj("─"::repeat).toList();
+    List<String> lines = new ArrayList<>();
+    lines.add("┌─" + String.join("─┬─", dashes) + "─┐");
+    lines.add("│ " + String.join(" │ ", padded(titles, widths, "c".repeat(widths.length))) + " │");
+    lines.add("├─" + String.join("─┼─", dashes) + "─┤");
+    for (List<String> row : rows) {
+      lines.add("│ " + String.join(" │ ", padded(row, widths, table.alignment)) + " │");
+    }
+    lines.add("└─" + String.join("─┴─", dashes) + "─┘");
+    return lines;
+  }
+
+  private List<List<String>> all() {
+    return Stream.concat(Stream.of(titles), rows.stream()).toList();
+  }
+
+  private int[] widths(int maxWidth) {
+    int[] widths = new int[titles.size()];
+    for (List<String> row : all()) {
+      for (int column = 0; column < widths.length; column++) {
+        widths[column] = Math.max(widths[column], Math.min(length(row.get(column)), maxWidth));
+      }
+    }
+    return widths;
+  }
+
+  private static List<String> padded(List<String> row, int[] widths, String alignment) {
     List<String> cells = new ArrayList<>();
     for (int column = 0; column < widths.length; column++) {
-      String cell = row.get(column);
-      String padding = " ".repeat(Math.max(0, widths[column] - length(cell)));
-      cells.add(alignment.charAt(column) == 'l' ? cell + padding : padding + cell);
+      int free = Math.max(0, widths[column] - length(row.get(column)));
+      int left =
+          switch (alignment.charAt(column)) {
+            case 'l' -> 0;
+            case 'c' -> free / 2;
+            default -> free;
+          };
+      cells.add(" ".repeat(left) + row.get(column) + " ".repeat(free - left));
     }
-    return String.join("  ", cells).stripTrailing();
+    return cells;
   }
 
   private static int length(String text) {

@@ -15,6 +15,7 @@ import dev.etcdj.etcdctl.top.Rankings;
 import dev.etcdj.proto.etcdjpb.LeaseHoldersResponse;
 import dev.etcdj.proto.etcdjpb.QuotaUsage;
 import dev.etcdj.proto.etcdjpb.TopRequest;
+import dev.etcdj.proto.etcdjpb.UsageRequest;
 import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.proto.text.KeySeparators;
 import java.time.Duration;
@@ -55,13 +56,14 @@ final class InspectPanels {
     if (reporter.isUnsupported() || reporter.isDenied()) {
       return Map.of("scan_bytes", SCAN_BYTES, "denied", reporter.isDenied());
     }
-    return UsageReport.read(reporter.member(), prefix, separators, PREFIX_DEPTH, PREFIXES, 0)
-        .json();
+    UsageRequest request = UsageReport.request(prefix, separators, PREFIX_DEPTH, PREFIXES);
+    return UsageReport.read(reporter.member(), request, 0).json();
   }
 
   /// Returns the sizes under `prefix` by reading its keys from `member`.
   JsonObject scan(MemberInspector member, ByteString prefix, KeySeparators separators) {
-    return UsageReport.read(member, prefix, separators, PREFIX_DEPTH, PREFIXES, SCAN_BYTES).json();
+    UsageRequest request = UsageReport.request(prefix, separators, PREFIX_DEPTH, PREFIXES);
+    return UsageReport.read(member, request, SCAN_BYTES).json();
   }
 
   JsonObject top(Rankings.By by, TopRequest.Order order) {

@@ -80,7 +80,7 @@ public final class StoreCommands {
 
   private static void hashKv(Arguments line, CommandContext context) throws OfflineException {
     Path file = Path.of(line.only());
-    StorePrinter printer = new StorePrinter(context.out, context.format);
+    StorePrinter printer = new StorePrinter(context);
     try (StoreLock _ = context.lock(file)) {
       printer.print(HistoryHash.of(file, line.number("rev")));
     }
@@ -113,7 +113,7 @@ public final class StoreCommands {
   private static void status(Arguments line, CommandContext context) throws OfflineException {
     Failure.require(line.size() == 1, "snapshot status requires exactly one argument");
     Path file = Path.of(line.only());
-    StorePrinter printer = new StorePrinter(context.out, context.format);
+    StorePrinter printer = new StorePrinter(context);
     try (StoreLock _ = context.lock(file)) {
       printer.print(BackupStatus.of(file));
     }

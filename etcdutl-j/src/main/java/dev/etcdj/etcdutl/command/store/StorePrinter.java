@@ -1,120 +1,79 @@
 package dev.etcdj.etcdutl.command.store;
 
+import com.google.gson.JsonObject;
+import com.google.gson.JsonPrimitive;
 import dev.etcdj.etcdctl.console.Failure;
+import dev.etcdj.etcdctl.text.Columns;
+import dev.etcdj.etcdutl.command.CommandContext;
 import dev.etcdj.etcdutl.offline.BackupStatus;
 import dev.etcdj.etcdutl.offline.HistoryHash;
 import dev.etcdj.server.config.ByteSizes;
-import java.io.PrintStream;
-import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.SequencedMap;
-import java.util.function.IntFunction;
-import java.util.stream.Collectors;
-import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
-/// Prints what was found out, in one of etcdutl's forms.
+/// Prints the status or the hash of a store in one of etcdutl's formats.
 final class StorePrinter {
-  private final PrintStream out;
-  private final String form;
+  /// A value with its names in the formats `fields`, `json` and `table`.
+  ///
+  /// @param cell the value in the formats `simple` and `table`
+  private record Field(String label, String key, String title, Object value, String cell) {
+    Field(String label, String key, String title, Object value) {
+      this(label, key, title, value, value.toString());
+    }
+  }
 
-  /// @throws Failure when there is no such form
-  StorePrinter(PrintStream out, String form) {
-    this.out = out;
-    this.form = form;
-    if (!List.of("fields", "json", "protobuf", "simple", "table").contains(form)) {
+  private final CommandContext context;
+
+  /// @throws Failure if `--write-out` names no format
+  StorePrinter(CommandContext context) {
+    this.context = context;
+    if (!List.of("fields", "json", "protobuf", "simple", "table").contains(context.format)) {
       throw new Failure(Failure.BAD_FEATURE, "unsupported output format");
     }
   }
 
-  private void line(String text) {
-    out.print(text + "\n");
-  }
-
   void print(BackupStatus status) {
-    String hash = Integer.toUnsignedString(status.hash());
-    SequencedMap<String, Object> values = new LinkedHashMap<>();
-    if (form.equals("fields")) {
-      values.put("Hash", hash);
-      values.put("Revision", status.revision());
-      values.put("Keys", status.keys());
-      values.put("Size", status.bytes());
-      values.put("Version", status.version());
-    } else if (form.equals("json")) {
-      values.put("hash", hash);
-      values.put("revision", status.revision());
-      values.put("totalKey", status.keys());
-      values.put("totalSize", status.bytes());
-      values.put("version", "\"" + status.version() + "\"");
-    } else {
-      values.put("HASH", Integer.toHexString(status.hash()));
-      values.put("REVISION", status.revision());
-      values.put("TOTAL KEYS", status.keys());
-      values.put("TOTAL SIZE", ByteSizes.format(status.bytes()));
-      values.put("VERSION", status.version());
-    }
-    print(values);
+    long hash = Integer.toUnsignedLong(status.hash());
+    long bytes = status.bytes();
+    print(
+        new Field("Hash", "hash", "HASH", hash, Long.toHexString(hash)),
+        new Field("Revision", "revision", "REVISION", status.revision()),
+        new Field("Keys", "totalKey", "TOTAL KEYS", status.keys()),
+        new Field("Size", "totalSize", "TOTAL SIZE", bytes, ByteSizes.format(bytes)),
+        new Field("Version", "version", "VERSION", status.version()));
   }
 
   void print(HistoryHash found) {
-    SequencedMap<String, Object> values = new LinkedHashMap<>();
-    List<String> names =
-        switch (form) {
-          case "fields" -> List.of("Hash", "Hash revision", "Compact revision");
-          case "json" -> List.of("hash", "hashRevision", "compactRevision");
-          default -> List.of("HASH", "HASH REVISION", "COMPACT REVISION");
+    print(
+        new Field("Hash", "hash", "HASH", Integer.toUnsignedLong(found.hash())),
+        new Field("Hash revision", "hashRevision", "HASH REVISION", found.revision()),
+        new Field("Compact revision", "compactRevision", "COMPACT REVISION", found.compacted()));
+  }
+
+  private void print(Field... fields) {
+    List<String> cells = Stream.of(fields).map(Field::cell).toList();
+    List<String> lines =
+        switch (context.format) {
+          case "fields" ->
+              Stream.of(fields).map(field -> '"' + field.label + "\" : " + field.value).toList();
+          case "json" -> List.of(json(fields));
+          case "simple" -> List.of(String.join(", ", cells));
+          case "table" ->
+              Columns.framed(Stream.of(fields).map(Field::title).toList(), List.of(cells));
+          default -> throw context.unsupportedFormat();
         };
-    values.put(names.get(0), Integer.toUnsignedString(found.hash()));
-    values.put(names.get(1), found.revision());
-    values.put(names.get(2), found.compacted());
-    print(values);
+    lines.forEach(line -> context.out.print(line + "\n"));
   }
 
-  private void print(SequencedMap<String, Object> values) {
-    switch (form) {
-      case "fields" -> values.forEach((name, value) -> line("\"" + name + "\" : " + value));
-      case "json" ->
-          line(
-              values.entrySet().stream()
-                  .map(entry -> "\"" + entry.getKey() + "\":" + entry.getValue())
-                  .collect(Collectors.joining(",", "{", "}")));
-      case "simple" ->
-          line(values.values().stream().map(String::valueOf).collect(Collectors.joining(", ")));
-      case "table" -> table(values);
-      default -> throw new Failure(Failure.BAD_FEATURE, form + " not supported as output format");
+  private static String json(Field... fields) {
+    JsonObject json = new JsonObject();
+    for (Field field : fields) {
+      json.add(
+          field.key,
+          field.value instanceof Long number
+              ? new JsonPrimitive(number)
+              : new JsonPrimitive(field.cell));
     }
-  }
-
-  private void table(SequencedMap<String, Object> values) {
-    List<String> titles = List.copyOf(values.sequencedKeySet());
-    List<String> cells = values.sequencedValues().stream().map(String::valueOf).toList();
-    List<Integer> widths = new ArrayList<>();
-    for (int at = 0; at < titles.size(); at++) {
-      widths.add(Math.max(titles.get(at).length(), cells.get(at).length()));
-    }
-    line(rule(widths, "┌─", "─┬─", "─┐"));
-    line(
-        row(
-            titles.size(),
-            at -> {
-              int free = widths.get(at) - titles.get(at).length();
-              return " ".repeat(free / 2) + titles.get(at) + " ".repeat(free - free / 2);
-            }));
-    line(rule(widths, "├─", "─┼─", "─┤"));
-    line(
-        row(
-            titles.size(),
-            at -> " ".repeat(widths.get(at) - cells.get(at).length()) + cells.get(at)));
-    line(rule(widths, "└─", "─┴─", "─┘"));
-  }
-
-  private static String rule(List<Integer> widths, String left, String middle, String right) {
-    return widths.stream().map("─"::repeat).collect(Collectors.joining(middle, left, right));
-  }
-
-  private static String row(int columns, IntFunction<String> cell) {
-    return IntStream.range(0, columns)
-        .mapToObj(cell)
-        .collect(Collectors.joining(" │ ", "│ ", " │"));
+    return json.toString();
   }
 }

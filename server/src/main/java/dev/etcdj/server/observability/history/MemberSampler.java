@@ -21,7 +21,6 @@ import dev.etcdj.server.observability.metrics.Metrics;
 import dev.etcdj.server.observability.metrics.StorageMetrics;
 import dev.etcdj.server.observability.requests.RequestText;
 import dev.etcdj.server.observability.requests.RequestedRange;
-import dev.etcdj.server.observability.usage.UsageReports;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -190,6 +189,6 @@ public final class MemberSampler implements HistoryRecorder.Source {
     busy.stream()
         .map(entry -> PrefixGrowth.cut(entry.getName(), USAGE_SEGMENTS))
         .distinct()
-        .forEach(prefix -> ranked.addUsage(UsageReports.message(usage.of(prefix))));
+        .forEach(prefix -> ranked.addUsage(usage.of(prefix).message()));
   }
 }
