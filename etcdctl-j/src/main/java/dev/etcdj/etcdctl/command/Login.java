@@ -1,6 +1,7 @@
 package dev.etcdj.etcdctl.command;
 
 import dev.etcdj.client.Client;
+import dev.etcdj.client.transport.UserPassword;
 import dev.etcdj.etcdctl.console.Console;
 import dev.etcdj.etcdctl.console.Failure;
 import dev.etcdj.etcdctl.flags.Arguments;
@@ -11,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 
 /// The user that `--user` names, with the password after its colon, from `--password`, or asked
 /// for.
-final class Login {
+public final class Login {
   /// What the user typed at the prompt. It is kept for the next login.
   private @Nullable String typed;
 
@@ -23,32 +24,33 @@ final class Login {
     if (!given.isEmpty()) {
       return given;
     }
-    String user = values.text("user");
-    if (user.isEmpty()) {
-      return null;
-    }
-    String password = values.text("password");
-    if (password.isEmpty()) {
-      int colon = user.indexOf(':');
-      password = colon < 0 ? ask(console) : user.substring(colon + 1);
-      user = colon < 0 ? user : user.substring(0, colon);
-    }
-    if (user.isEmpty()) {
+    UserPassword user = user(values, console);
+    if (user == null) {
       return null;
     }
     try {
-      return Session.get(
-          client
-              .auth()
-              .authenticate(
-                  Parse.utf8(user, Failure.BAD_CONNECTION),
-                  Parse.utf8(password, Failure.BAD_CONNECTION)));
+      return Session.get(client.auth().authenticate(user.name(), user.password()));
     } catch (EtcdException e) {
       if (e.text().equals(RpcError.AUTH_NOT_ENABLED.text())) {
         return null;
       }
       throw new Failure(Failure.BAD_CONNECTION, ErrorText.of(e));
     }
+  }
+
+  /// Returns null if the flags name no user.
+  public synchronized @Nullable UserPassword user(Arguments values, Console console) {
+    String user = values.text("user");
+    String password = values.text("password");
+    if (password.isEmpty() && !user.isEmpty()) {
+      int colon = user.indexOf(':');
+      password = colon < 0 ? ask(console) : user.substring(colon + 1);
+      user = colon < 0 ? user : user.substring(0, colon);
+    }
+    return user.isEmpty()
+        ? null
+        : new UserPassword(
+            Parse.utf8(user, Failure.BAD_CONNECTION), Parse.utf8(password, Failure.BAD_CONNECTION));
   }
 
   private String ask(Console console) {

@@ -2,12 +2,11 @@ package dev.etcdj.etcdctl.doctor;
 
 import dev.etcdj.etcdctl.command.Session;
 import dev.etcdj.etcdctl.flags.Arguments;
+import dev.etcdj.etcdctl.flags.GlobalFlags;
 import dev.etcdj.etcdctl.text.GoText;
 import dev.etcdj.etcdctl.text.SafeText;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
-import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 
@@ -33,30 +32,7 @@ public final class CommandLines {
   }
 
   static CommandLines of(Map<String, String> given, Map<String, String> environment) {
-    Map<String, String> flags = new TreeMap<>(given);
-    flags
-        .keySet()
-        .retainAll(
-            Set.of(
-                TOKEN,
-                "cacert",
-                "cert",
-                "command-timeout",
-                "dial-timeout",
-                "discovery-srv",
-                "discovery-srv-name",
-                "endpoints",
-                "insecure-discovery",
-                "insecure-skip-tls-verify",
-                "insecure-transport",
-                "key",
-                "user"));
-    // Only beside a separate password is a colon part of the name.
-    if (given
-        .getOrDefault("password", environment.getOrDefault(variable("password"), ""))
-        .isEmpty()) {
-      flags.computeIfPresent("user", (_, user) -> user.split(":", -1)[0]);
-    }
+    Map<String, String> flags = GlobalFlags.toRepeat(given, environment);
     boolean wholeCluster = GoText.parseBool(given.getOrDefault("cluster", "true"));
     // Not every command has every format.
     return new CommandLines(flags, environment, wholeCluster).without("write-out");
@@ -70,8 +46,8 @@ public final class CommandLines {
         (flag, value) -> {
           String word = flag.equals(TOKEN) && !value.isEmpty() ? "\"$TOKEN\"" : quoted(value);
           // As etcdctl does, etcdctl-j refuses a flag whose variable is set.
-          if (environment.containsKey(variable(flag))) {
-            variables.append(variable(flag)).append('=').append(word).append(' ');
+          if (environment.containsKey(GlobalFlags.variableOf(flag))) {
+            variables.append(GlobalFlags.variableOf(flag)).append('=').append(word).append(' ');
           } else if (!value.isEmpty()) {
             options.append("--").append(flag).append('=').append(word).append(' ');
           }
@@ -110,14 +86,12 @@ public final class CommandLines {
 
   /// Whether the commands begin with a login, which needs a quorum.
   boolean logsIn() {
-    return !flags.getOrDefault("user", environment.getOrDefault(variable("user"), "")).isEmpty();
+    return !flags
+        .getOrDefault("user", environment.getOrDefault(GlobalFlags.variableOf("user"), ""))
+        .isEmpty();
   }
 
   private static String quoted(String value) {
     return value.matches("[\\w/.:@,-]*") ? value : SafeText.shellWord(value);
-  }
-
-  private static String variable(String flag) {
-    return "ETCDCTL_" + flag.toUpperCase(Locale.ROOT).replace('-', '_');
   }
 }

@@ -3,6 +3,7 @@ package dev.etcdj.etcdctl.flags;
 import dev.etcdj.etcdctl.console.Failure;
 import dev.etcdj.etcdctl.text.GoText;
 import java.nio.file.Path;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -91,6 +92,14 @@ public record Arguments(
   /// The same with these positional arguments and this program to run.
   public Arguments with(List<String> newPositional, List<String> newExecuted) {
     return new Arguments(given, flags, newPositional, newExecuted);
+  }
+
+  /// The same with other values of some flags. A flag with an empty value counts as not given.
+  public Arguments changed(Map<String, String> changes) {
+    Map<String, String> values = new HashMap<>(given);
+    changes.forEach(
+        (name, value) -> values.compute(name, (_, _) -> value.isEmpty() ? null : value));
+    return new Arguments(Map.copyOf(values), flags, positional, executed);
   }
 
   /// Comma-separated texts.

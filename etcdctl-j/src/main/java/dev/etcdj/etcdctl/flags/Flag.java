@@ -29,17 +29,11 @@ public record Flag(String name, char letter, Kind kind, String fallback, String 
     /// Separated by commas. Each repetition of the flag adds to the list.
     STRINGS,
     DURATION,
-    REGEXP,
-    /// As [#STRINGS], but the help shows the default without brackets.
-    LIST;
+    REGEXP;
 
     /// The word that help texts use for it; empty where no value is needed.
     public String word() {
-      return switch (this) {
-        case BOOL -> "";
-        case LIST -> "strings";
-        default -> name().toLowerCase(Locale.ROOT);
-      };
+      return this == BOOL ? "" : name().toLowerCase(Locale.ROOT);
     }
   }
 

@@ -32,7 +32,7 @@ public final class FlagHelp {
       case STRING, REGEXP ->
           flag.fallback().isEmpty() ? "" : " (default " + GoText.quote(flag.fallback()) + ")";
       case STRINGS -> " (default [" + flag.fallback() + "])";
-      case DURATION, LIST -> " (default " + flag.fallback() + ")";
+      case DURATION -> " (default " + flag.fallback() + ")";
     };
   }
 }

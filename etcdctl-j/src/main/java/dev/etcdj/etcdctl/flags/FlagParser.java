@@ -113,7 +113,7 @@ public final class FlagParser {
       }
       Object last = option.getValue();
       Flag.Kind kind = requireNonNull(flags.get(name)).kind();
-      boolean isList = kind == Flag.Kind.LIST || kind == Flag.Kind.STRINGS;
+      boolean isList = kind == Flag.Kind.STRINGS;
       String value = isList ? String.join(",", values) : String.valueOf(last);
       given.putIfAbsent(name, value);
     }
@@ -176,7 +176,7 @@ public final class FlagParser {
         case UINT -> GoText.parseNonNegative(value);
         case REGEXP -> Pattern.compile(value);
         case DURATION -> GoDuration.parse(value);
-        case STRINGS, LIST -> CommaList.parse(value);
+        case STRINGS -> CommaList.parse(value);
         case STRING -> {}
       }
     } catch (IllegalArgumentException e) {

@@ -88,6 +88,14 @@ public record GlobalFlags(Arguments arguments) {
                   "set the output format (fields, json, protobuf, simple, table)")
               .withLetter('w'));
 
+  /// The flags that say how to reach a cluster and log in.
+  public static final List<Flag> CONNECTION =
+      ALL.stream()
+          .filter(
+              flag ->
+                  !Set.of("debug", "hex", "max-request-bytes", "write-out").contains(flag.name()))
+          .toList();
+
   private static Flag on(String name, String help) {
     return new Flag(name, (char) 0, Flag.Kind.BOOL, "true", help);
   }
@@ -109,7 +117,7 @@ public record GlobalFlags(Arguments arguments) {
             });
     FlagParser checks = new FlagParser(ALL);
     for (Flag flag : ALL) {
-      String value = variables.remove(variable(flag));
+      String value = variables.remove(variable(flag.name()));
       if (value == null) {
         continue;
       }
@@ -119,7 +127,7 @@ public record GlobalFlags(Arguments arguments) {
                 "fatal",
                 "conflicting environment variable is shadowed by corresponding command-line flag"
                     + " (either unset environment variable or disable flag))",
-                PREFIX + variable(flag)));
+                PREFIX + variable(flag.name())));
         throw new Failure(Failure.ERROR, "");
       }
       try {
@@ -145,8 +153,8 @@ public record GlobalFlags(Arguments arguments) {
     return new GlobalFlags(resolved);
   }
 
-  private static String variable(Flag flag) {
-    return flag.name().toUpperCase(Locale.ROOT).replace('-', '_');
+  private static String variable(String flag) {
+    return flag.toUpperCase(Locale.ROOT).replace('-', '_');
   }
 
   /// Hides the value of a variable whose name, even if it is misspelled, suggests a secret.
@@ -165,22 +173,45 @@ public record GlobalFlags(Arguments arguments) {
   public List<String> dump() {
     List<String> lines = new ArrayList<>();
     for (Flag flag : ALL) {
-      String value = redacted(variable(flag), arguments.text(flag.name()));
+      String value = redacted(variable(flag.name()), arguments.text(flag.name()));
       lines.add(
           PREFIX
-              + variable(flag)
+              + variable(flag.name())
               + "="
               + (flag.kind() == Flag.Kind.STRINGS ? "[" + value.replace(",", " ") + "]" : value));
     }
     return lines;
   }
 
-  /// A client's settings with the timeouts and message limits of these flags.
+  /// Returns the endpoints that the domain of `--discovery-srv` names, or else those given.
+  public List<String> endpoints(Console console) {
+    List<String> found = Discovery.endpoints(arguments, console::errorLine);
+    return found.isEmpty() ? arguments.list("endpoints") : found;
+  }
+
+  /// Returns the flags among `given` with which another command reaches the same cluster. They
+  /// hold no password, so that they can be printed, but they may hold `--auth-jwt-token`.
+  public static Map<String, String> toRepeat(
+      Map<String, String> given, Map<String, String> environment) {
+    Map<String, String> flags = new TreeMap<>(given);
+    flags.keySet().retainAll(CONNECTION.stream().map(Flag::name).toList());
+    flags.remove("password");
+    // Only beside a separate password is a colon part of the name.
+    if (given
+        .getOrDefault("password", environment.getOrDefault(variableOf("password"), ""))
+        .isEmpty()) {
+      flags.computeIfPresent("user", (_, user) -> user.split(":", -1)[0]);
+    }
+    return flags;
+  }
+
+  /// A client's settings with the TLS files, timeouts and message limits of these flags.
   public ClientConfig.Builder clientConfig(List<String> endpoints) {
     long requestBytes = arguments.number("max-request-bytes");
     long responseBytes = arguments.number("max-recv-bytes");
     return ClientConfig.builder()
         .endpoints(endpoints)
+        .tls(TlsFiles.options(arguments))
         .connectTimeout(duration("dial-timeout"))
         .callTimeout(duration("command-timeout"))
         .pings(new Pings(duration("keepalive-time"), duration("keepalive-timeout")))
@@ -195,7 +226,7 @@ public record GlobalFlags(Arguments arguments) {
   }
 
   /// The name of the variable that may replace `flag`.
-  public static String variableOf(Flag flag) {
+  public static String variableOf(String flag) {
     return PREFIX + variable(flag);
   }
 

@@ -28,7 +28,7 @@ class FlagParserTest {
 
   @Test
   void aListGrows() {
-    var parser = new FlagParser(List.of(new Flag("to", (char) 0, Flag.Kind.LIST, "z", "")));
+    var parser = new FlagParser(List.of(new Flag("to", (char) 0, Flag.Kind.STRINGS, "z", "")));
     assertEquals(List.of("a", "b", "c"), parser.parse(List.of("--to", "a,b", "--to=c")).list("to"));
   }
 

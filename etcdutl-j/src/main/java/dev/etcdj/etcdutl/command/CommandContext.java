@@ -1,5 +1,6 @@
 package dev.etcdj.etcdutl.command;
 
+import dev.etcdj.etcdctl.console.Console;
 import dev.etcdj.etcdctl.console.Failure;
 import dev.etcdj.etcdctl.flags.Arguments;
 import dev.etcdj.etcdctl.flags.Flag;
@@ -58,6 +59,11 @@ public final class CommandContext {
     return wal == null
         ? new DataDir(line.path("data-dir"))
         : new DataDir(line.path("data-dir"), wal);
+  }
+
+  /// Returns the streams and the environment in the form that the code of etcdctl-j uses.
+  public Console console() {
+    return new Console(System.in, out, err, System.getenv());
   }
 
   /// Waits for at most `--timeout` until no etcd writes to `file`.

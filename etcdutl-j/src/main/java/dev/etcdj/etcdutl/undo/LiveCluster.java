@@ -14,7 +14,6 @@ import dev.etcdj.client.kv.TxnRequest;
 import dev.etcdj.client.kv.TxnResponse;
 import dev.etcdj.client.transport.CallSettings;
 import dev.etcdj.client.transport.ResponseHeader;
-import dev.etcdj.client.transport.TlsOptions;
 import dev.etcdj.client.transport.UserPassword;
 import dev.etcdj.proto.etcdjpb.InspectGrpc;
 import dev.etcdj.proto.etcdjpb.RevisionTimesRequest;
@@ -27,10 +26,7 @@ import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.proto.status.RpcError;
 import io.grpc.ClientCall;
 import io.grpc.MethodDescriptor;
-import java.io.File;
 import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.Iterator;
 import java.util.List;
@@ -42,7 +38,6 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import java.util.regex.Pattern;
-import org.jspecify.annotations.Nullable;
 
 /// The calls of an undo to a running cluster. They block, outlast an election, and throw
 /// [EtcdException].
@@ -68,26 +63,6 @@ public final class LiveCluster implements AutoCloseable {
   LiveCluster(ClientConfig config, UnaryOperator<Calls> intercept) {
     this.config = config;
     this.calls = intercept.apply(connect(config, config.endpoints()));
-  }
-
-  /// @throws IOException if a file cannot be read, or only one of `cert` and `key` is given
-  public static TlsOptions tls(
-      @Nullable Path ca, @Nullable Path cert, @Nullable Path key, boolean skipsVerify)
-      throws IOException {
-    if ((cert == null) != (key == null)) {
-      throw new IOException("give both --cert and --key, or neither");
-    }
-    return new TlsOptions(readable(ca), readable(cert), readable(key), skipsVerify);
-  }
-
-  private static @Nullable File readable(@Nullable Path file) throws IOException {
-    if (file != null && !Files.isReadable(file)) {
-      throw new IOException(
-          "open "
-              + file
-              + (Files.notExists(file) ? ": no such file or directory" : ": permission denied"));
-    }
-    return file == null ? null : file.toFile();
   }
 
   private static Calls connect(ClientConfig config, List<String> endpoints) {

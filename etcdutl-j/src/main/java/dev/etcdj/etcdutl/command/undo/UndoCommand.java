@@ -33,7 +33,7 @@ public final class UndoCommand {
               "undo",
               "(({prefix} | --namespace {name}) [--time {time} | --revision {n}] | --resume {plan} | --revert {plan}) [flags]",
               "Puts keys of a running cluster back to an earlier state, or lists their changes",
-              (line, context) -> new UndoCommand(line).run(context))
+              (line, context) -> new UndoCommand(line, context).run(context))
           .with(UndoConnection.FLAGS)
           .with(UndoSource.FLAGS)
           .with(UndoKeys.FLAGS)
@@ -60,9 +60,9 @@ public final class UndoCommand {
   private final @Nullable Path reverted;
   private final Path scratchDir;
 
-  private UndoCommand(Arguments line) {
+  private UndoCommand(Arguments line, CommandContext context) {
     keys = new UndoKeys(line);
-    connection = new UndoConnection(line);
+    connection = new UndoConnection(line, context.console());
     source = new UndoSource(line);
     overwrites = line.is("overwrite");
     deletes = line.is("delete");
@@ -100,7 +100,7 @@ public final class UndoCommand {
           source.isGiven() || !(isConfirmed || overwrites || deletes),
           "give --time or --revision, or only the prefix to list its changes");
     }
-    try (LiveCluster cluster = new LiveCluster(connection.config(System.getenv()))) {
+    try (LiveCluster cluster = new LiveCluster(connection.config())) {
       // A snapshot without a revision gets both: it may be from before or after the mistake.
       if (!hasPlan && !source.hasPoint() && !isConfirmed) {
         source.list(context, cluster, keys, scratchDir);

@@ -8,11 +8,15 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.etcdj.client.ClientConfig;
+import dev.etcdj.client.transport.MessageLimits;
 import dev.etcdj.client.transport.TlsOptions;
 import dev.etcdj.client.transport.UserPassword;
+import dev.etcdj.etcdctl.console.Console;
 import dev.etcdj.etcdctl.console.Failure;
 import dev.etcdj.etcdctl.flags.FlagParser;
 import dev.etcdj.etcdutl.Etcdutl;
+import dev.etcdj.etcdutl.command.CommandContext;
+import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;
 import java.util.List;
@@ -45,7 +49,7 @@ class UndoCommandTest {
     "/a --revision 2 --timeline 1, need --backup-url",
     "/a --revert p, give no prefix",
     "--resume p --revert p, not both",
-    "/a --cert c, both --cert and --key",
+    "/a --cert c, must both be present",
     "/a --cacert missing, open missing: no such file"
   })
   void aWrongCommandLineNamesItsCause(String arguments, String cause) {
@@ -80,17 +84,43 @@ class UndoCommandTest {
   }
 
   @Test
-  void aVariableCountsButMayNotContradictAFlag() throws Exception {
+  void aVariableCountsButMayNotContradictAFlag() {
     UndoConnection connection =
-        new UndoConnection(
-            new FlagParser(UndoConnection.FLAGS).parse(List.of("--user", "o'neil:se:cret")));
-    ClientConfig config =
-        connection.config(
-            Map.of("ETCDCTL_ENDPOINTS", "a:1,b:2", "ETCDCTL_INSECURE_TRANSPORT", "false"));
+        connection(
+            "--user o'neil:se:cret -w simple",
+            Map.of(
+                "ETCDCTL_ENDPOINTS",
+                "a:1,b:2",
+                "ETCDCTL_INSECURE_TRANSPORT",
+                "false",
+                "ETCDCTL_WRITE_OUT",
+                "json"));
+    ClientConfig config = connection.config();
     assertEquals(List.of("a:1", "b:2"), config.endpoints());
     assertEquals(TlsOptions.SYSTEM, config.tls());
+    assertEquals(new MessageLimits(Integer.MAX_VALUE, 16 << 20), config.limits());
     assertEquals(new UserPassword("o'neil", "se:cret"), config.user());
     assertEquals(" '--user=o'\\''neil'", connection.asArguments());
-    assertThrows(Failure.class, () -> connection.config(Map.of("ETCDCTL_USER", "root")));
+    assertThrows(Failure.class, connection("--user a:b", Map.of("ETCDCTL_USER", "root"))::config);
+  }
+
+  @Test
+  void aMissingPasswordIsReadAsByEtcdctl() {
+    assertEquals(
+        new UserPassword("app", "typed"), connection("--user app", Map.of()).config().user());
+  }
+
+  @Test
+  void thePrintedFlagsHaveNoSecret() {
+    String line = "--user a:b --password secret --auth-jwt-token secret --max-recv-bytes 0";
+    assertEquals(" --max-recv-bytes=0 --user=a:b", connection(line, Map.of()).asArguments());
+  }
+
+  private static UndoConnection connection(String line, Map<String, String> environment) {
+    var parser = new FlagParser(UndoCommand.COMMAND.with(CommandContext.FLAGS).flags());
+    var in = new ByteArrayInputStream("typed\n".getBytes(UTF_8));
+    var out = new ByteArrayOutputStream();
+    return new UndoConnection(
+        parser.parse(List.of(line.split(" "))), new Console(in, out, out, environment));
   }
 }
