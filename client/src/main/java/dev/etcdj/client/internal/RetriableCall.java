@@ -35,7 +35,7 @@ final class RetriableCall<Q, R, T> {
   private final Retry retry;
   private final Function<R, T> convert;
   private final @Nullable Deadline deadline;
-  private final CompletableFuture<T> future = new CompletableFuture<>();
+  private final UnaryFuture<T> future = new UnaryFuture<>();
   private final @Nullable ObservedCall observed;
   private int attempts;
   private int renewals;
@@ -104,7 +104,7 @@ final class RetriableCall<Q, R, T> {
         copy.future.whenComplete(
             (result, error) -> {
               if (error == null) {
-                future.complete(result);
+                future.complete(result, copy.future.received());
               } else if (!Errors.isTransient(error)) {
                 future.completeExceptionally(error);
               }
@@ -287,7 +287,7 @@ final class RetriableCall<Q, R, T> {
         future.completeExceptionally(e);
         return;
       }
-      future.complete(converted);
+      future.complete(converted, received);
     }
   }
 

@@ -4,6 +4,7 @@ import dev.etcdj.client.maintenance.Alarm;
 import dev.etcdj.client.maintenance.AlarmResponse;
 import dev.etcdj.client.maintenance.Maintenance;
 import dev.etcdj.client.transport.ResponseHeader;
+import dev.etcdj.etcdctl.output.Answer;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -21,10 +22,15 @@ public final class AlarmCommands {
           Parse.count(arguments, 0, "alarm disarm command accepts no arguments");
           Maintenance maintenance = session.client().maintenance();
           List<Alarm> ended = new ArrayList<>();
+          // etcdctl joins the responses to one without a header.
+          var joined = dev.etcdj.proto.etcdserverpb.AlarmResponse.newBuilder();
           for (Alarm alarm : session.await(maintenance.alarms()).alarms()) {
-            ended.addAll(session.await(maintenance.disarm(alarm)).alarms());
+            Answer<AlarmResponse> answer = session.await(Answer.of(maintenance.disarm(alarm)));
+            ended.addAll(answer.response().alarms());
+            joined.mergeFrom(answer.received()).clearHeader();
           }
-          session.printer().alarms(new AlarmResponse(ResponseHeader.NONE, ended));
+          var all = new Answer<>(new AlarmResponse(ResponseHeader.NONE, ended), joined.build());
+          session.printer().print(all, response -> print(response, session));
         });
   }
 
@@ -36,7 +42,15 @@ public final class AlarmCommands {
         "Lists all alarms",
         (arguments, session) -> {
           Parse.count(arguments, 0, "alarm list command accepts no arguments");
-          session.printer().alarms(session.await(session.client().maintenance().alarms()));
+          session.print(session.client().maintenance().alarms(), all -> print(all, session));
         });
+  }
+
+  private static void print(AlarmResponse response, Session session) {
+    for (Alarm alarm : response.alarms()) {
+      session
+          .console()
+          .line("memberID:" + Long.toUnsignedString(alarm.memberId()) + " alarm:" + alarm.type());
+    }
   }
 }

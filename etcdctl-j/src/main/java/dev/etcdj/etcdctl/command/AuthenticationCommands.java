@@ -1,6 +1,7 @@
 package dev.etcdj.etcdctl.command;
 
 import dev.etcdj.client.auth.Auth;
+import dev.etcdj.etcdctl.console.Console;
 import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.proto.status.RpcError;
 
@@ -54,7 +55,13 @@ public final class AuthenticationCommands {
         "Returns authentication status",
         (arguments, session) -> {
           Parse.count(arguments, 0, "auth status command does not accept any arguments");
-          session.printer().authStatus(session.await(session.client().auth().status()));
+          Console console = session.console();
+          session.print(
+              session.client().auth().status(),
+              status -> {
+                console.line("Authentication Status: " + status.enabled());
+                console.line("AuthRevision: " + Long.toUnsignedString(status.authRevision()));
+              });
         });
   }
 }

@@ -6,6 +6,7 @@ import dev.etcdj.client.maintenance.Maintenance;
 import dev.etcdj.etcdctl.console.Failure;
 import dev.etcdj.etcdctl.flags.Arguments;
 import dev.etcdj.etcdctl.output.EndpointAnswer.Backup;
+import dev.etcdj.etcdctl.output.Printer;
 import dev.etcdj.etcdctl.text.ErrorText;
 import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.proto.status.RpcError;
@@ -80,10 +81,7 @@ public final class BackupCommands {
         description,
         (arguments, session) -> {
           Parse.count(arguments, 0, name + " command accepts no arguments");
-          String format = session.printer().format();
-          if (!List.of("simple", "table", "json").contains(format)) {
-            throw new Failure(Failure.BAD_FEATURE, format + " not supported as output format");
-          }
+          Printer printer = session.reportPrinter();
           String endpoint = firstWithBackup(session);
           Client client = session.client();
           Maintenance maintenance =
@@ -91,7 +89,7 @@ public final class BackupCommands {
                   ? client.maintenance()
                   : client.maintenance().with(client.settings().withTimeout(null));
           BackupStatusResponse answer = session.await(request.apply(maintenance, endpoint));
-          session.printer().backups(List.of(new Backup(endpoint, answer)));
+          printer.backups(List.of(new Backup(endpoint, answer)));
         });
   }
 

@@ -6,6 +6,8 @@ import dev.etcdj.etcdctl.console.Console;
 import dev.etcdj.etcdctl.console.Failure;
 import dev.etcdj.etcdctl.flags.Arguments;
 import dev.etcdj.etcdctl.flags.Flag;
+import dev.etcdj.etcdctl.output.Answer;
+import dev.etcdj.etcdctl.output.Printer;
 import dev.etcdj.etcdctl.text.GoText;
 import java.time.Duration;
 import java.util.List;
@@ -44,7 +46,8 @@ public final class DelCommand implements CtlCommand {
   @Override
   public int run(Arguments arguments, Session session) {
     DeleteRequest request = request(arguments, session.console());
-    session.printer().delete(session.await(session.client().kv().delete(request)));
+    var call = session.client().kv().delete(request);
+    session.printer().operation(session.await(Answer.of(call)), Printer.View.PAIR);
     return 0;
   }
 

@@ -1,7 +1,9 @@
 package dev.etcdj.etcdctl.command;
 
+import dev.etcdj.client.maintenance.DowngradeResponse;
 import dev.etcdj.etcdctl.console.Failure;
 import dev.etcdj.etcdctl.flags.Arguments;
+import java.util.concurrent.CompletableFuture;
 
 /// `downgrade`: going back to the version before.
 public final class DowngradeCommands {
@@ -14,11 +16,7 @@ public final class DowngradeCommands {
         "",
         "Cancel the ongoing downgrade action to cluster",
         (arguments, session) ->
-            session
-                .printer()
-                .downgrade(
-                    session.await(session.client().maintenance().cancelDowngrade()),
-                    "Downgrade cancel success, cluster version "));
+            print("cancel", session.client().maintenance().cancelDowngrade(), session));
   }
 
   /// `downgrade enable`.
@@ -29,11 +27,7 @@ public final class DowngradeCommands {
         "Start a downgrade action to cluster",
         (arguments, session) -> {
           String version = target(arguments);
-          session
-              .printer()
-              .downgrade(
-                  session.await(session.client().maintenance().enableDowngrade(version)),
-                  "Downgrade enable success, cluster version ");
+          print("enable", session.client().maintenance().enableDowngrade(version), session);
         });
   }
 
@@ -45,12 +39,14 @@ public final class DowngradeCommands {
         "Validate downgrade capability before starting downgrade",
         (arguments, session) -> {
           String version = target(arguments);
-          session
-              .printer()
-              .downgrade(
-                  session.await(session.client().maintenance().validateDowngrade(version)),
-                  "Downgrade validate success, cluster version ");
+          print("validate", session.client().maintenance().validateDowngrade(version), session);
         });
+  }
+
+  private static void print(
+      String action, CompletableFuture<DowngradeResponse> call, Session session) {
+    String line = "Downgrade " + action + " success, cluster version ";
+    session.print(call, response -> session.console().line(line + response.version()));
   }
 
   private static String target(Arguments arguments) {

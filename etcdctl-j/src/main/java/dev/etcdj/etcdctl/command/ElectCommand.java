@@ -10,6 +10,7 @@ import dev.etcdj.client.kv.GetResponse;
 import dev.etcdj.etcdctl.console.Failure;
 import dev.etcdj.etcdctl.flags.Arguments;
 import dev.etcdj.etcdctl.flags.Flag;
+import dev.etcdj.etcdctl.output.Answer;
 import dev.etcdj.etcdctl.output.Printer;
 import dev.etcdj.etcdctl.text.RawText;
 import dev.etcdj.proto.status.EtcdException;
@@ -69,9 +70,8 @@ public final class ElectCommand implements CtlCommand {
       Election election = new Election(lease, RawText.bytes(arguments.at(0)));
       ByteString value = RawText.bytes(arguments.at(1));
       Ownership leadership = Turn.await(election.campaign(value), interrupted, session);
-      session
-          .printer()
-          .get(session.await(session.client().kv().get(leadership.key())), Printer.View.PAIR);
+      var read = Answer.of(session.client().kv().get(leadership.key()));
+      session.printer().operation(session.await(read), Printer.View.PAIR);
       Turn.last(interrupted, lease, "elect: session expired", session);
     } finally {
       Turn.end(lease);
@@ -89,7 +89,7 @@ public final class ElectCommand implements CtlCommand {
         if (!next.isDone()) {
           return;
         }
-        session.printer().get(Session.get(next), Printer.View.PAIR);
+        session.printer().operation(new Answer<>(Session.get(next)), Printer.View.PAIR);
         session.console().flush();
       }
     } catch (EtcdException e) {

@@ -11,6 +11,7 @@ import dev.etcdj.client.kv.Kv;
 import dev.etcdj.etcdctl.console.Failure;
 import dev.etcdj.etcdctl.flags.Arguments;
 import dev.etcdj.etcdctl.flags.Flag;
+import dev.etcdj.etcdctl.output.Answer;
 import dev.etcdj.etcdctl.output.DecodedPrinter;
 import dev.etcdj.etcdctl.output.Printer;
 import java.util.List;
@@ -69,8 +70,9 @@ public final class GetCommand implements CtlCommand {
             ? new DecodedPrinter(session.console(), session.globals().arguments())
             : session.printer();
     Kv kv = session.client().kv();
-    GetResponse response =
-        session.await(arguments.is("stream") ? kv.getStreamed(request) : kv.get(request));
+    Answer<GetResponse> answer =
+        session.await(
+            Answer.of(arguments.is("stream") ? kv.getStreamed(request) : kv.get(request)));
     // etcdctl looks at these two only now, with the answer in hand.
     if (request.content() == Content.COUNT_ONLY && !printer.format().equals("fields")) {
       throw new Failure(Failure.BAD_ARGS, "--count-only is only for `--write-out=fields`");
@@ -79,7 +81,7 @@ public final class GetCommand implements CtlCommand {
     if (valueOnly && !decodes && !printer.format().equals("simple")) {
       throw new Failure(Failure.BAD_ARGS, "print-value-only is only for `--write-out=simple`");
     }
-    printer.get(response, valueOnly ? Printer.View.VALUE : Printer.View.PAIR);
+    printer.operation(answer, valueOnly ? Printer.View.VALUE : Printer.View.PAIR);
     return 0;
   }
 

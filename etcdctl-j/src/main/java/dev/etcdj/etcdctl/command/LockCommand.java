@@ -7,6 +7,7 @@ import dev.etcdj.client.kv.GetResponse;
 import dev.etcdj.etcdctl.console.Failure;
 import dev.etcdj.etcdctl.flags.Arguments;
 import dev.etcdj.etcdctl.flags.Flag;
+import dev.etcdj.etcdctl.output.Answer;
 import dev.etcdj.etcdctl.output.Printer;
 import dev.etcdj.etcdctl.text.RawText;
 import java.io.IOException;
@@ -51,11 +52,11 @@ public final class LockCommand implements CtlCommand {
       if (!program.isEmpty()) {
         return execute(program, lock);
       }
-      GetResponse held = session.await(session.client().kv().get(lock.key()));
-      if (held.kvs().isEmpty()) {
+      Answer<GetResponse> held = session.await(Answer.of(session.client().kv().get(lock.key())));
+      if (held.response().kvs().isEmpty()) {
         throw new Failure(Failure.ERROR, "lock lost on init");
       }
-      session.printer().get(held, Printer.View.PAIR);
+      session.printer().operation(held, Printer.View.PAIR);
       Turn.last(interrupted, lease, "session expired", session);
       return 0;
     } finally {

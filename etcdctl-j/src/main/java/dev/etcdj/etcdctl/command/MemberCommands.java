@@ -3,17 +3,20 @@ package dev.etcdj.etcdctl.command;
 import dev.etcdj.client.cluster.ClusterMember;
 import dev.etcdj.client.cluster.MemberAddResponse;
 import dev.etcdj.client.cluster.MemberListResponse;
+import dev.etcdj.client.transport.ResponseHeader;
 import dev.etcdj.etcdctl.console.Console;
 import dev.etcdj.etcdctl.console.Failure;
 import dev.etcdj.etcdctl.flags.Arguments;
 import dev.etcdj.etcdctl.flags.Flag;
+import dev.etcdj.etcdctl.output.Answer;
 import dev.etcdj.etcdctl.output.Hex;
 import dev.etcdj.etcdctl.text.GoText;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.concurrent.CompletableFuture;
 
-/// `member`: changes who belongs to the cluster.
+/// `member`: lists and changes who belongs to the cluster.
 public final class MemberCommands {
   private static final String URLS = "peer-urls";
 
@@ -32,12 +35,9 @@ public final class MemberCommands {
         (arguments, session) -> {
           String name = name(arguments);
           List<String> urls = PeerUrlArgument.of(arguments.text(URLS));
-          MemberAddResponse response =
-              session.await(session.client().cluster().add(urls, arguments.is("learner")));
-          session.printer().memberAdded(response);
-          if (session.printer().format().equals("simple")) {
-            settings(name, arguments.text(URLS), response, session.console());
-          }
+          session.print(
+              session.client().cluster().add(urls, arguments.is("learner")),
+              added -> added(name, arguments.text(URLS), added, session.console()));
         });
   }
 
@@ -57,18 +57,36 @@ public final class MemberCommands {
     return arguments.at(0);
   }
 
-  private static void settings(
-      String name, String urls, MemberAddResponse response, Console console) {
+  private static void added(String name, String urls, MemberAddResponse response, Console console) {
     List<String> cluster = new ArrayList<>();
     for (ClusterMember member : response.members()) {
       String shown = member.id() == response.member().id() ? name : member.name();
       member.peerUrls().forEach(url -> cluster.add(shown + "=" + url));
     }
+    String how = response.member().isLearner() ? "added as learner to" : "added to";
+    console.line(change(response.member().id(), how, response.header()));
     console.line("");
     console.line("ETCD_NAME=" + GoText.quote(name));
     console.line("ETCD_INITIAL_CLUSTER=" + GoText.quote(String.join(",", cluster)));
     console.line("ETCD_INITIAL_ADVERTISE_PEER_URLS=" + GoText.quote(urls));
     console.line("ETCD_INITIAL_CLUSTER_STATE=\"existing\"");
+  }
+
+  /// `member list`.
+  public static CtlCommand list() {
+    return new SmallCommand(
+        "member list",
+        "",
+        """
+        Lists all members in the cluster
+
+        The simple format prints a line per member: ID, Status, Name, Peer Addrs, Client Addrs, Is Learner.""",
+        List.of(Flag.text("consistency", "l", "Linearizable(l) or Serializable(s)")),
+        (arguments, session) -> {
+          boolean serializable = Parse.serializable(arguments);
+          var call = session.client().cluster().members(serializable);
+          session.printer().members(session.await(Answer.of(call)));
+        });
   }
 
   /// `member promote`.
@@ -79,7 +97,7 @@ public final class MemberCommands {
         "Promotes a non-voting member in the cluster",
         (arguments, session) -> {
           long id = id(arguments);
-          told(id, "promoted in", session.await(session.client().cluster().promote(id)), session);
+          print(id, "promoted in", session.client().cluster().promote(id), session);
         });
   }
 
@@ -91,7 +109,7 @@ public final class MemberCommands {
         "Removes a member from the cluster",
         (arguments, session) -> {
           long id = id(arguments);
-          told(id, "removed from", session.await(session.client().cluster().remove(id)), session);
+          print(id, "removed from", session.client().cluster().remove(id), session);
         });
   }
 
@@ -105,11 +123,7 @@ public final class MemberCommands {
         (arguments, session) -> {
           long id = id(arguments);
           List<String> urls = PeerUrlArgument.of(arguments.text(URLS));
-          told(
-              id,
-              "updated in",
-              session.await(session.client().cluster().update(id, urls)),
-              session);
+          print(id, "updated in", session.client().cluster().update(id, urls), session);
         });
   }
 
@@ -123,14 +137,12 @@ public final class MemberCommands {
     }
   }
 
-  private static void told(long id, String what, MemberListResponse response, Session session) {
-    String line =
-        "Member "
-            + Hex.padded(id)
-            + " "
-            + what
-            + " cluster "
-            + Hex.padded(response.header().clusterId());
-    session.printer().membersChanged(response, line);
+  private static void print(
+      long id, String what, CompletableFuture<MemberListResponse> call, Session session) {
+    session.print(call, response -> session.console().line(change(id, what, response.header())));
+  }
+
+  private static String change(long id, String what, ResponseHeader header) {
+    return "Member " + Hex.padded(id) + " " + what + " cluster " + Hex.padded(header.clusterId());
   }
 }

@@ -37,14 +37,12 @@ public final class MoveLeaderCommand implements CtlCommand {
     for (String endpoint : session.endpoints()) {
       StatusResponse status = session.await(maintenance.status(endpoint));
       if (status.leader() == status.header().memberId()) {
-        session
-            .printer()
-            .leaderMoved(
-                session.await(maintenance.moveLeader(endpoint, target)),
-                "Leadership transferred from "
-                    + Long.toHexString(status.leader())
-                    + " to "
-                    + Long.toHexString(target));
+        session.print(
+            maintenance.moveLeader(endpoint, target),
+            "Leadership transferred from "
+                + Long.toHexString(status.leader())
+                + " to "
+                + Long.toHexString(target));
         return 0;
       }
     }

@@ -6,6 +6,8 @@ import dev.etcdj.etcdctl.console.Console;
 import dev.etcdj.etcdctl.console.Failure;
 import dev.etcdj.etcdctl.flags.Arguments;
 import dev.etcdj.etcdctl.flags.Flag;
+import dev.etcdj.etcdctl.output.Answer;
+import dev.etcdj.etcdctl.output.Printer;
 import dev.etcdj.etcdctl.text.RawText;
 import java.io.IOException;
 import java.util.List;
@@ -44,8 +46,8 @@ public final class PutCommand implements CtlCommand {
   @Override
   public int run(Arguments arguments, Session session) {
     PutRequest request = request(arguments, session.console());
-    session.globals();
-    session.printer().put(session.await(session.client().kv().put(request)));
+    var call = session.client().kv().put(request);
+    session.printer().operation(session.await(Answer.of(call)), Printer.View.PAIR);
     return 0;
   }
 

@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import dev.etcdj.client.auth.RolePermission;
 import dev.etcdj.client.auth.RolePermission.Access;
 import dev.etcdj.client.kv.KeyRange;
+import dev.etcdj.etcdctl.console.Console;
 import dev.etcdj.etcdctl.console.Failure;
 import dev.etcdj.etcdctl.flags.Arguments;
 import dev.etcdj.etcdctl.flags.Flag;
@@ -24,11 +25,7 @@ public final class RoleCommands {
         (arguments, session) -> {
           Parse.count(arguments, 1, "role add command requires role name as its argument");
           String role = Parse.name(arguments, 0);
-          session
-              .printer()
-              .changed(
-                  session.await(session.client().auth().addRole(role)),
-                  "Role " + role + " created");
+          session.print(session.client().auth().addRole(role), "Role " + role + " created");
         });
   }
 
@@ -41,11 +38,7 @@ public final class RoleCommands {
         (arguments, session) -> {
           Parse.count(arguments, 1, "role delete command requires role name as its argument");
           String role = Parse.name(arguments, 0);
-          session
-              .printer()
-              .changed(
-                  session.await(session.client().auth().deleteRole(role)),
-                  "Role " + role + " deleted");
+          session.print(session.client().auth().deleteRole(role), "Role " + role + " deleted");
         });
   }
 
@@ -58,8 +51,58 @@ public final class RoleCommands {
         (arguments, session) -> {
           Parse.count(arguments, 1, "role get command requires role name as its argument");
           String role = Parse.name(arguments, 0);
-          session.printer().role(role, session.await(session.client().auth().role(role)));
+          print(role, session);
         });
+  }
+
+  /// Reads a role, and prints it.
+  static void print(String role, Session session) {
+    session.print(
+        session.client().auth().role(role),
+        found -> print(role, found.permissions(), session.console()));
+  }
+
+  private static void print(String role, List<RolePermission> permissions, Console console) {
+    console.line("Role " + role);
+    if (role.equals("root") && permissions.isEmpty()) {
+      console.line("KV Read:\n\t[, <open ended>\nKV Write:\n\t[, <open ended>");
+      return;
+    }
+    console.line("KV Read:");
+    permissions(Access.WRITE, permissions, console);
+    console.line("KV Write:");
+    permissions(Access.READ, permissions, console);
+  }
+
+  private static void permissions(Access other, List<RolePermission> permissions, Console console) {
+    for (RolePermission permission : permissions) {
+      if (permission.access() != other) {
+        console.print("\t");
+        print(permission.range(), console);
+        console.line("");
+      }
+    }
+  }
+
+  private static void print(KeyRange range, Console console) {
+    if (range.end().isEmpty()) {
+      console.bytes(range.key());
+      return;
+    }
+    console.print("[");
+    console.bytes(range.key());
+    if (range.end().equals(KeyRange.all().end())) {
+      console.print(", <open ended>");
+    } else {
+      console.print(", ");
+      console.bytes(range.end());
+      console.print(")");
+    }
+    if (!range.key().isEmpty() && range.equals(KeyRange.prefix(range.key()))) {
+      console.print(" (prefix ");
+      console.bytes(range.key());
+      console.print(")");
+    }
   }
 
   /// `role list`.
@@ -70,7 +113,9 @@ public final class RoleCommands {
         "Lists all roles",
         (arguments, session) -> {
           Parse.count(arguments, 0, "role list command requires no arguments");
-          session.printer().roles(session.await(session.client().auth().roles()));
+          session.print(
+              session.client().auth().roles(),
+              list -> list.roles().forEach(session.console()::line));
         });
   }
 
@@ -96,11 +141,9 @@ public final class RoleCommands {
           String role = Parse.name(arguments, 0);
           RolePermission permission =
               new RolePermission(access(arguments.at(1)), range(arguments, 2));
-          session
-              .printer()
-              .changed(
-                  session.await(session.client().auth().grantPermission(role, permission)),
-                  "Role " + role + " updated");
+          session.print(
+              session.client().auth().grantPermission(role, permission),
+              "Role " + role + " updated");
         });
   }
 
@@ -125,11 +168,9 @@ public final class RoleCommands {
           }
           String role = Parse.name(arguments, 0);
           KeyRange range = range(arguments, 1);
-          session
-              .printer()
-              .changed(
-                  session.await(session.client().auth().revokePermission(role, range)),
-                  revoked(arguments.at(1), range.end()) + " is revoked from role " + role);
+          session.print(
+              session.client().auth().revokePermission(role, range),
+              revoked(arguments.at(1), range.end()) + " is revoked from role " + role);
         });
   }
 

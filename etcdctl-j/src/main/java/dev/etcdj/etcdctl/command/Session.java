@@ -13,6 +13,7 @@ import dev.etcdj.etcdctl.flags.Discovery;
 import dev.etcdj.etcdctl.flags.GlobalFlags;
 import dev.etcdj.etcdctl.inspect.ClusterInspector;
 import dev.etcdj.etcdctl.inspect.EndpointDiagnosis;
+import dev.etcdj.etcdctl.output.Answer;
 import dev.etcdj.etcdctl.output.Printer;
 import dev.etcdj.etcdctl.text.ErrorText;
 import dev.etcdj.etcdctl.text.LogLine;
@@ -35,6 +36,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /// One run of a command: the console, the global flags, and a client that is opened when the
@@ -299,6 +301,18 @@ public final class Session implements AutoCloseable {
     } catch (EtcdException e) {
       throw failure(e);
     }
+  }
+
+  /// Waits for an answer, and prints it.
+  ///
+  /// @param simple prints it in the simple format
+  <T> void print(CompletableFuture<T> call, Consumer<T> simple) {
+    printer().print(await(Answer.of(call)), simple);
+  }
+
+  /// The same for an answer whose simple form is `line`.
+  void print(CompletableFuture<?> call, String line) {
+    print(call, _ -> console.line(line));
   }
 
   /// What ends a command whose request failed.

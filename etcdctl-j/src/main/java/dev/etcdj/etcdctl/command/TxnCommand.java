@@ -7,6 +7,8 @@ import dev.etcdj.etcdctl.console.Failure;
 import dev.etcdj.etcdctl.console.LineReader;
 import dev.etcdj.etcdctl.flags.Arguments;
 import dev.etcdj.etcdctl.flags.Flag;
+import dev.etcdj.etcdctl.output.Answer;
+import dev.etcdj.etcdctl.output.Printer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Function;
@@ -62,7 +64,8 @@ public final class TxnCommand implements CtlCommand {
     prompt("failure requests (get, put, del):", interactive, session);
     List<Op> failure = ops(lines, session);
     TxnRequest request = new TxnRequest(compares, success, failure);
-    session.printer().txn(session.await(session.client().kv().txn(request)));
+    var call = session.client().kv().txn(request);
+    session.printer().operation(session.await(Answer.of(call)), Printer.View.PAIR);
     return 0;
   }
 

@@ -1,8 +1,8 @@
 package dev.etcdj.etcdctl.command;
 
 import dev.etcdj.client.auth.Auth;
-import dev.etcdj.client.auth.UserResponse;
 import dev.etcdj.client.transport.ResponseHeader;
+import dev.etcdj.etcdctl.console.Console;
 import dev.etcdj.etcdctl.console.Failure;
 import dev.etcdj.etcdctl.flags.Arguments;
 import dev.etcdj.etcdctl.flags.Flag;
@@ -49,7 +49,7 @@ public final class UserCommands {
               noPassword
                   ? auth.addUserWithoutPassword(user)
                   : auth.addUser(user, Parse.utf8(password, Failure.ERROR));
-          session.printer().changed(session.await(added), "User " + user + " created");
+          session.print(added, "User " + user + " created");
         });
   }
 
@@ -62,11 +62,7 @@ public final class UserCommands {
         (arguments, session) -> {
           Parse.count(arguments, 1, "user delete command requires user name as its argument");
           String user = Parse.name(arguments, 0);
-          session
-              .printer()
-              .changed(
-                  session.await(session.client().auth().deleteUser(user)),
-                  "User " + user + " deleted");
+          session.print(session.client().auth().deleteUser(user), "User " + user + " deleted");
         });
   }
 
@@ -81,15 +77,23 @@ public final class UserCommands {
           Parse.count(arguments, 1, "user get command requires user name as its argument");
           String user = Parse.name(arguments, 0);
           Auth auth = session.client().auth();
-          UserResponse response = session.await(auth.user(user));
+          Console console = session.console();
           if (!arguments.is("detail")) {
-            session.printer().user(user, response);
+            session.print(
+                auth.user(user),
+                found -> {
+                  console.line("User: " + user);
+                  console.print("Roles:");
+                  found.roles().forEach(role -> console.print(" " + role));
+                  console.line("");
+                });
             return;
           }
-          session.console().line("User: " + user);
-          for (String role : response.roles()) {
-            session.console().line("");
-            session.printer().role(role, session.await(auth.role(role)));
+          List<String> roles = session.await(auth.user(user)).roles();
+          console.line("User: " + user);
+          for (String role : roles) {
+            console.line("");
+            RoleCommands.print(role, session);
           }
         });
   }
@@ -102,7 +106,9 @@ public final class UserCommands {
         "Lists all users",
         (arguments, session) -> {
           Parse.count(arguments, 0, "user list command requires no arguments");
-          session.printer().users(session.await(session.client().auth().users()));
+          session.print(
+              session.client().auth().users(),
+              list -> list.users().forEach(session.console()::line));
         });
   }
 
@@ -117,11 +123,7 @@ public final class UserCommands {
           Parse.count(arguments, 1, "user passwd command requires user name as its argument");
           String user = Parse.name(arguments, 0);
           String password = Parse.utf8(newPassword(arguments, session), Failure.ERROR);
-          session
-              .printer()
-              .changed(
-                  session.await(session.client().auth().changePassword(user, password)),
-                  "Password updated");
+          session.print(session.client().auth().changePassword(user, password), "Password updated");
         });
   }
 
@@ -136,11 +138,9 @@ public final class UserCommands {
               arguments, 2, "user grant command requires user name and role name as its argument");
           String user = Parse.name(arguments, 0);
           String role = Parse.name(arguments, 1);
-          session
-              .printer()
-              .changed(
-                  session.await(session.client().auth().grantRole(user, role)),
-                  "Role " + role + " is granted to user " + user);
+          session.print(
+              session.client().auth().grantRole(user, role),
+              "Role " + role + " is granted to user " + user);
         });
   }
 
@@ -155,11 +155,9 @@ public final class UserCommands {
               arguments, 2, "user revoke-role requires user name and role name as its argument");
           String user = Parse.name(arguments, 0);
           String role = Parse.name(arguments, 1);
-          session
-              .printer()
-              .changed(
-                  session.await(session.client().auth().revokeRole(user, role)),
-                  "Role " + role + " is revoked from user " + user);
+          session.print(
+              session.client().auth().revokeRole(user, role),
+              "Role " + role + " is revoked from user " + user);
         });
   }
 

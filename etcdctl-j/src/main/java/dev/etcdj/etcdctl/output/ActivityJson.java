@@ -1,7 +1,11 @@
 package dev.etcdj.etcdctl.output;
 
+import static dev.etcdj.etcdctl.output.GoJson.unsigned;
+
 import dev.etcdj.client.maintenance.StatusResponse;
+import dev.etcdj.etcdctl.output.GoJson.Struct;
 import dev.etcdj.etcdctl.top.ClusterActivity;
+import dev.etcdj.etcdctl.top.ClusterActivity.Latency;
 import dev.etcdj.etcdctl.top.ClusterActivity.MemberActivity;
 import dev.etcdj.etcdctl.top.ClusterReading.PrefixRate;
 import java.util.Locale;
@@ -12,58 +16,66 @@ import org.jspecify.annotations.Nullable;
 final class ActivityJson {
   private ActivityJson() {}
 
-  static GoJson of(ClusterActivity activity) {
-    GoJson json = new GoJson().begin();
-    json.name("time").value(activity.time().toString());
-    json.name("seconds").value(activity.seconds());
-    json.unsigned("leader", activity.leader());
-    json.name("raft_term").unsignedValue(activity.term());
-    json.name("revision").value(activity.revision());
-    json.name("members").beginArray();
-    activity.members().forEach(member -> member(json, member));
-    json.endArray().name("prefixes").beginArray();
-    for (PrefixRate hot : activity.hottest()) {
-      json.begin().name("prefix").value(hot.prefix().toStringUtf8());
-      json.name("writes").value(hot.writesPerSecond()).end();
-    }
-    return json.endArray().end();
+  static Struct of(ClusterActivity activity) {
+    return json -> {
+      json.field("time", activity.time().toString());
+      json.field("seconds", activity.seconds());
+      json.optional("leader", unsigned(activity.leader()));
+      json.field("raft_term", unsigned(activity.term()));
+      json.field("revision", activity.revision());
+      json.field("members", activity.members().stream().map(ActivityJson::member).toList());
+      json.field("prefixes", activity.hottest().stream().map(ActivityJson::prefix).toList());
+    };
   }
 
-  private static void member(GoJson json, MemberActivity member) {
-    json.begin();
-    json.name("id").unsignedValue(member.reading().member().id());
-    json.string("name", member.reading().member().name());
-    json.string("endpoint", member.reading().endpoint());
-    json.name("health").value(member.health().name().toLowerCase(Locale.ROOT));
-    json.string("problem", member.problem());
-    json.name("learner").value(member.reading().member().isLearner());
-    StatusResponse status = member.reading().status();
-    if (status != null) {
-      json.name("raft_term").unsignedValue(status.position().raftTerm());
-      json.name("applied_index").unsignedValue(status.position().appliedIndex());
-      json.name("db_size").value(status.size().db());
-      json.name("db_size_in_use").value(status.size().dbInUse());
-    }
-    known(json, "lag", member.lag());
-    known(json, "watchers", member.watchers());
-    known(json, "watch_streams", member.streams());
-    json.name("latencies").begin();
-    member
-        .latencies()
-        .forEach(
-            (stage, latency) -> {
-              json.name(stage.name().toLowerCase(Locale.ROOT)).begin();
-              json.name("p50").value(latency.median());
-              json.name("p99").value(latency.p99()).end();
-            });
-    json.end().name("requests").begin();
-    member.requests().forEach((kind, rate) -> json.name(kind).value(rate));
-    json.end().end();
+  private static Struct prefix(PrefixRate hot) {
+    return json -> {
+      json.field("prefix", hot.prefix().toStringUtf8());
+      json.field("writes", hot.writesPerSecond());
+    };
+  }
+
+  private static Struct member(MemberActivity member) {
+    return json -> {
+      json.field("id", unsigned(member.reading().member().id()));
+      json.optional("name", member.reading().member().name());
+      json.optional("endpoint", member.reading().endpoint());
+      json.field("health", member.health().name().toLowerCase(Locale.ROOT));
+      json.optional("problem", member.problem());
+      json.field("learner", member.reading().member().isLearner());
+      StatusResponse status = member.reading().status();
+      if (status != null) {
+        json.field("raft_term", unsigned(status.position().raftTerm()));
+        json.field("applied_index", unsigned(status.position().appliedIndex()));
+        json.field("db_size", status.size().db());
+        json.field("db_size_in_use", status.size().dbInUse());
+      }
+      known(json, "lag", member.lag());
+      known(json, "watchers", member.watchers());
+      known(json, "watch_streams", member.streams());
+      json.field(
+          "latencies",
+          (Struct)
+              all ->
+                  member
+                      .latencies()
+                      .forEach(
+                          (stage, latency) ->
+                              all.field(stage.name().toLowerCase(Locale.ROOT), latency(latency))));
+      json.field("requests", (Struct) all -> member.requests().forEach(all::field));
+    };
+  }
+
+  private static Struct latency(Latency latency) {
+    return json -> {
+      json.field("p50", latency.median());
+      json.field("p99", latency.p99());
+    };
   }
 
   private static void known(GoJson json, String name, @Nullable Long value) {
     if (value != null) {
-      json.name(name).value(value);
+      json.field(name, value);
     }
   }
 }

@@ -53,24 +53,20 @@ final class BackupText {
         time(status));
   }
 
-  static GoJson json(List<Backup> answers) {
-    GoJson json = new GoJson().beginArray();
-    for (Backup answer : answers) {
-      BackupStatusResponse status = answer.response();
-      json.begin();
-      json.name("endpoint").value(answer.endpoint());
-      json.name("state").value(status.state());
-      json.string("reason", status.reason());
-      json.string("remedy", status.remedy());
-      json.name("isUploader").value(status.isUploader());
-      json.name("timeline").value(status.timeline());
-      json.name("revision").value(status.revision());
-      json.name("ageSeconds").value(status.age().toMillis() / 1e3);
-      json.name("snapshotRevision").value(status.snapshotRevision());
-      json.string("snapshotTime", time(status));
-      json.end();
-    }
-    return json.endArray();
+  static GoJson.Struct json(Backup answer) {
+    BackupStatusResponse status = answer.response();
+    return json -> {
+      json.field("endpoint", answer.endpoint());
+      json.field("state", status.state());
+      json.optional("reason", status.reason());
+      json.optional("remedy", status.remedy());
+      json.field("isUploader", status.isUploader());
+      json.field("timeline", status.timeline());
+      json.field("revision", status.revision());
+      json.field("ageSeconds", status.age().toMillis() / 1e3);
+      json.field("snapshotRevision", status.snapshotRevision());
+      json.optional("snapshotTime", time(status));
+    };
   }
 
   private static String time(BackupStatusResponse status) {

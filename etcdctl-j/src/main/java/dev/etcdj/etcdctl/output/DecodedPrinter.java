@@ -6,6 +6,7 @@ import com.google.gson.JsonObject;
 import com.google.gson.JsonPrimitive;
 import dev.etcdj.client.kv.GetResponse;
 import dev.etcdj.client.kv.KeyValue;
+import dev.etcdj.client.kv.OpResponse;
 import dev.etcdj.client.watch.Event;
 import dev.etcdj.client.watch.WatchResponse;
 import dev.etcdj.etcdctl.console.Console;
@@ -40,8 +41,8 @@ public final class DecodedPrinter extends Printer {
   }
 
   @Override
-  public void get(GetResponse response, View view) {
-    response.kvs().forEach(pair -> pair(pair, view));
+  public void operation(Answer<? extends OpResponse> answer, View view) {
+    ((GetResponse) answer.response()).kvs().forEach(pair -> pair(pair, view));
   }
 
   private void pair(KeyValue pair, View view) {
@@ -66,10 +67,10 @@ public final class DecodedPrinter extends Printer {
       events.events().forEach(this::event);
     } else if (response instanceof WatchResponse.Progress progress) {
       long revision = progress.header().revision();
-      console.line(
-          isJson
-              ? "{\"revision\":" + revision + ",\"type\":\"PROGRESS\"}"
-              : "# progress notify: " + revision);
+      JsonObject line = new JsonObject();
+      line.addProperty("revision", revision);
+      line.addProperty("type", "PROGRESS");
+      console.line(isJson ? line.toString() : "# progress notify: " + revision);
     }
   }
 

@@ -1,6 +1,5 @@
 package dev.etcdj.etcdctl.output;
 
-import com.google.protobuf.ByteString;
 import dev.etcdj.client.auth.RoleListResponse;
 import dev.etcdj.client.auth.RolePermission;
 import dev.etcdj.client.auth.RoleResponse;
@@ -30,6 +29,7 @@ import dev.etcdj.etcdctl.output.EndpointAnswer.Health;
 import dev.etcdj.etcdctl.output.EndpointAnswer.Status;
 import dev.etcdj.etcdctl.text.GoDuration;
 import dev.etcdj.etcdctl.text.GoText;
+import dev.etcdj.proto.etcdserverpb.MoveLeaderResponse;
 import java.util.List;
 
 /// A line `"Name" : value` per field, texts quoted; ids in hexadecimal when asked.
@@ -44,103 +44,79 @@ final class FieldsPrinter extends Printer {
   }
 
   @Override
-  public void put(PutResponse response) {
-    header(response.header());
-    if (response.prevKv() != null) {
-      pair("Prev", response.prevKv());
-    }
+  public void operation(Answer<? extends OpResponse> answer, View view) {
+    operation(answer.response());
   }
 
-  @Override
-  public void get(GetResponse response, View view) {
+  /// A switch over types would link for several milliseconds at each start.
+  private void operation(OpResponse response) {
     header(response.header());
-    for (KeyValue pair : response.kvs()) {
-      pair("", pair);
-    }
-    field("More", response.more());
-    field("Count", response.count());
-  }
-
-  @Override
-  public void delete(DeleteResponse response) {
-    header(response.header());
-    field("Deleted", response.deleted());
-    for (KeyValue pair : response.prevKvs()) {
-      pair("Prev", pair);
-    }
-  }
-
-  @Override
-  public void txn(TxnResponse response) {
-    header(response.header());
-    field("Succeeded", response.succeeded());
-    for (OpResponse op : response.responses()) {
-      answer(op);
+    if (response instanceof GetResponse get) {
+      get.kvs().forEach(pair -> pair("", pair));
+      field("More", get.more());
+      field("Count", get.count());
+    } else if (response instanceof PutResponse put && put.prevKv() != null) {
+      pair("Prev", put.prevKv());
+    } else if (response instanceof DeleteResponse delete) {
+      field("Deleted", delete.deleted());
+      delete.prevKvs().forEach(pair -> pair("Prev", pair));
+    } else if (response instanceof TxnResponse txn) {
+      field("Succeeded", txn.succeeded());
+      txn.responses().forEach(this::operation);
     }
   }
 
   @Override
   public void watch(WatchResponse response) {
-    switch (response) {
-      case WatchResponse.Events events -> {
-        header(events.header());
-        for (Event event : events.events()) {
-          field("Type", event.type().name());
-          if (event.prevKv() != null) {
-            pair("Prev", event.prevKv());
-          }
-          pair("", event.kv());
-        }
+    WatchBatch.of(response).ifPresent(this::watch);
+  }
+
+  private void watch(WatchBatch batch) {
+    header(batch.header());
+    for (Event event : batch.events()) {
+      field("Type", event.type().name());
+      if (event.prevKv() != null) {
+        pair("Prev", event.prevKv());
       }
-      case WatchResponse.Progress progress -> header(progress.header());
-      case WatchResponse.Compacted compacted -> header(compacted.header());
-      case WatchResponse.Refused _ -> header(ResponseHeader.NONE);
-      case WatchResponse.Failed _, WatchResponse.Closed _ -> {}
+      pair("", event.kv());
     }
   }
 
   @Override
-  public void grant(LeaseGrantResponse response) {
-    header(response.header());
-    field("ID", lease(response.id()));
-    field("TTL", response.ttlSeconds());
-  }
-
-  @Override
-  public void revoke(long id, LeaseRevokeResponse response) {
-    header(response.header());
-  }
-
-  @Override
-  public void timeToLive(LeaseTimeToLiveResponse response, boolean keys) {
-    header(response.header());
-    field("ID", lease(response.id()));
-    field("TTL", response.ttlSeconds());
-    field("GrantedTTL", response.grantedTtlSeconds());
-    for (ByteString key : response.keys()) {
-      field("Key", GoText.quote(key));
+  void print(Answer<?> answer) {
+    switch (answer.response()) {
+      case LeaseGrantResponse grant -> lease(grant.header(), grant.id(), grant.ttlSeconds());
+      case LeaseKeepAliveResponse kept -> lease(kept.header(), kept.id(), kept.ttlSeconds());
+      case LeaseRevokeResponse revoked -> header(revoked.header());
+      case LeaseTimeToLiveResponse lease -> {
+        lease(lease.header(), lease.id(), lease.ttlSeconds());
+        field("GrantedTTL", lease.grantedTtlSeconds());
+        lease.keys().forEach(key -> field("Key", GoText.quote(key)));
+      }
+      case LeaseListResponse list -> {
+        header(list.header());
+        list.ids().forEach(id -> field("ID", leaseId(id)));
+      }
+      case RoleResponse role -> role(role);
+      case RoleListResponse roles -> roles(roles);
+      case AlarmResponse alarms -> alarms(alarms);
+      // A change of users or roles returns only its header.
+      case ResponseHeader header when !(answer.received() instanceof MoveLeaderResponse) ->
+          header(header);
+      default -> throw unsupported();
     }
   }
 
-  @Override
-  public void keepAlive(LeaseKeepAliveResponse response) {
-    header(response.header());
-    field("ID", lease(response.id()));
-    field("TTL", response.ttlSeconds());
+  private void lease(ResponseHeader header, long id, long ttlSeconds) {
+    header(header);
+    field("ID", leaseId(id));
+    field("TTL", ttlSeconds);
   }
 
   @Override
-  public void leases(LeaseListResponse response) {
-    header(response.header());
-    for (long id : response.ids()) {
-      field("ID", lease(id));
-    }
-  }
-
-  @Override
-  public void members(MemberListResponse response) {
-    header(response.header());
-    for (ClusterMember member : response.members()) {
+  public void members(Answer<MemberListResponse> answer) {
+    header(answer.response().header());
+    for (ClusterMember member : answer.response().members()) {
       field("ID", id(member.id()));
       field("Name", GoText.quote(member.name()));
       member.peerUrls().forEach(url -> field("PeerURL", GoText.quote(url)));
@@ -195,13 +171,7 @@ final class FieldsPrinter extends Printer {
     }
   }
 
-  @Override
-  public void changed(ResponseHeader header, String line) {
-    header(header);
-  }
-
-  @Override
-  public void role(String name, RoleResponse response) {
+  private void role(RoleResponse response) {
     header(response.header());
     for (RolePermission permission : response.permissions()) {
       field("PermType", " " + permission.access());
@@ -210,16 +180,14 @@ final class FieldsPrinter extends Printer {
     }
   }
 
-  @Override
-  public void roles(RoleListResponse response) {
+  private void roles(RoleListResponse response) {
     header(response.header());
     console.print("\"Roles\" :");
     response.roles().forEach(role -> console.print(" " + GoText.quote(role)));
     console.line("");
   }
 
-  @Override
-  public void alarms(AlarmResponse response) {
+  private void alarms(AlarmResponse response) {
     header(response.header());
     for (Alarm alarm : response.alarms()) {
       field("MemberID", id(alarm.memberId()));
@@ -228,7 +196,7 @@ final class FieldsPrinter extends Printer {
     }
   }
 
-  private String lease(long id) {
+  private String leaseId(long id) {
     return hex ? Hex.of(id, 16) : Long.toString(id);
   }
 
@@ -247,7 +215,7 @@ final class FieldsPrinter extends Printer {
     field(prefix + "ModRevision", pair.modRevision());
     field(prefix + "Version", pair.version());
     field(prefix + "Value", GoText.quote(pair.value()));
-    field(prefix + "Lease", lease(pair.lease()));
+    field(prefix + "Lease", leaseId(pair.lease()));
   }
 
   private String id(long id) {

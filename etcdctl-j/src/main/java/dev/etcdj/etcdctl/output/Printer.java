@@ -1,25 +1,7 @@
 package dev.etcdj.etcdctl.output;
 
-import dev.etcdj.client.auth.AuthStatusResponse;
-import dev.etcdj.client.auth.RoleListResponse;
-import dev.etcdj.client.auth.RoleResponse;
-import dev.etcdj.client.auth.UserListResponse;
-import dev.etcdj.client.auth.UserResponse;
-import dev.etcdj.client.cluster.MemberAddResponse;
 import dev.etcdj.client.cluster.MemberListResponse;
-import dev.etcdj.client.kv.DeleteResponse;
-import dev.etcdj.client.kv.GetResponse;
 import dev.etcdj.client.kv.OpResponse;
-import dev.etcdj.client.kv.PutResponse;
-import dev.etcdj.client.kv.TxnResponse;
-import dev.etcdj.client.lease.LeaseGrantResponse;
-import dev.etcdj.client.lease.LeaseKeepAliveResponse;
-import dev.etcdj.client.lease.LeaseListResponse;
-import dev.etcdj.client.lease.LeaseRevokeResponse;
-import dev.etcdj.client.lease.LeaseTimeToLiveResponse;
-import dev.etcdj.client.maintenance.AlarmResponse;
-import dev.etcdj.client.maintenance.DowngradeResponse;
-import dev.etcdj.client.transport.ResponseHeader;
 import dev.etcdj.client.watch.WatchResponse;
 import dev.etcdj.etcdctl.console.Console;
 import dev.etcdj.etcdctl.console.Failure;
@@ -30,6 +12,7 @@ import dev.etcdj.etcdctl.output.EndpointAnswer.Health;
 import dev.etcdj.etcdctl.output.EndpointAnswer.Status;
 import dev.etcdj.etcdctl.top.ClusterActivity;
 import java.util.List;
+import java.util.function.Consumer;
 
 /// Prints answers in one format. A format that has no form for an answer refuses it, with exit 4.
 public abstract class Printer {
@@ -59,36 +42,23 @@ public abstract class Printer {
     return format;
   }
 
-  /// Answer to one operation of a transaction.
-  final void answer(OpResponse operation) {
-    switch (operation) {
-      case GetResponse get -> get(get, View.PAIR);
-      case PutResponse put -> put(put);
-      case DeleteResponse delete -> delete(delete);
-      case TxnResponse txn -> txn(txn);
-    }
-  }
-
-  /// Answer to `put`.
-  public void put(PutResponse response) {
-    throw unsupported();
-  }
-
-  /// Answer to `get`.
+  /// An answer that has no method of its own here.
   ///
-  /// @param view what to show of each pair, in the simple format
-  public void get(GetResponse response, View view) {
+  /// @param simple prints it in the simple format
+  public <T> void print(Answer<T> answer, Consumer<T> simple) {
+    print(answer);
+  }
+
+  /// Prints an answer by the format's general rules.
+  void print(Answer<?> answer) {
     throw unsupported();
   }
 
-  /// Answer to `del`.
-  public void delete(DeleteResponse response) {
-    throw unsupported();
-  }
-
-  /// Answer to `txn`.
-  public void txn(TxnResponse response) {
-    throw unsupported();
+  /// Answer to `get`, `put`, `del` or `txn`.
+  ///
+  /// @param view what to show of each pair that was read, in the simple format
+  public void operation(Answer<? extends OpResponse> answer, View view) {
+    print(answer);
   }
 
   /// Events or the last word of `watch`.
@@ -96,36 +66,9 @@ public abstract class Printer {
     throw unsupported();
   }
 
-  /// Answer to `lease grant`.
-  public void grant(LeaseGrantResponse response) {
-    throw unsupported();
-  }
-
-  /// Answer to `lease revoke`.
-  public void revoke(long id, LeaseRevokeResponse response) {
-    throw unsupported();
-  }
-
-  /// Answer to `lease timetolive`.
-  ///
-  /// @param keys whether keys were asked for
-  public void timeToLive(LeaseTimeToLiveResponse response, boolean keys) {
-    throw unsupported();
-  }
-
-  /// One renewal of `lease keep-alive`.
-  public void keepAlive(LeaseKeepAliveResponse response) {
-    throw unsupported();
-  }
-
-  /// Answer to `lease list`.
-  public void leases(LeaseListResponse response) {
-    throw unsupported();
-  }
-
   /// Answer to `member list`.
-  public void members(MemberListResponse response) {
-    throw unsupported();
+  public void members(Answer<MemberListResponse> answer) {
+    print(answer);
   }
 
   /// Answers to `endpoint status`.
@@ -158,73 +101,9 @@ public abstract class Printer {
     throw unsupported();
   }
 
-  /// Answer to a change of users, roles or permissions.
-  ///
-  /// @param line what has happened, for people
-  public void changed(ResponseHeader header, String line) {
-    throw unsupported();
-  }
-
-  /// Answer to `auth status`.
-  public void authStatus(AuthStatusResponse response) {
-    throw unsupported();
-  }
-
-  /// Answer to `user get`.
-  public void user(String name, UserResponse response) {
-    throw unsupported();
-  }
-
-  /// Answer to `user list`.
-  public void users(UserListResponse response) {
-    throw unsupported();
-  }
-
-  /// Answer to `role get`.
-  public void role(String name, RoleResponse response) {
-    throw unsupported();
-  }
-
-  /// Answer to `role list`.
-  public void roles(RoleListResponse response) {
-    throw unsupported();
-  }
-
-  /// Answer to `member add`.
-  public void memberAdded(MemberAddResponse response) {
-    throw unsupported();
-  }
-
-  /// Answer to another change of the members.
-  ///
-  /// @param line what has happened, for people
-  public void membersChanged(MemberListResponse response, String line) {
-    throw unsupported();
-  }
-
-  /// Answer to `alarm list`, and to `alarm disarm`, which has no header.
-  public void alarms(AlarmResponse response) {
-    throw unsupported();
-  }
-
-  /// Answer to `move-leader`.
-  ///
-  /// @param line what has happened, for people
-  public void leaderMoved(ResponseHeader header, String line) {
-    throw unsupported();
-  }
-
-  /// Answer to the `downgrade` commands.
-  ///
-  /// @param line what has happened, for people
-  public void downgrade(DowngradeResponse response, String line) {
-    throw unsupported();
-  }
-
   /// What to show of a pair.
   public enum View {
     PAIR,
-    KEY,
     VALUE
   }
 

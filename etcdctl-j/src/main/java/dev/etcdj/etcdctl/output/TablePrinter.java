@@ -25,8 +25,8 @@ final class TablePrinter extends Printer {
   }
 
   @Override
-  public void members(MemberListResponse response) {
-    print(Rows.members(response));
+  public void members(Answer<MemberListResponse> answer) {
+    print(Rows.members(answer.response()));
   }
 
   @Override

@@ -1,5 +1,6 @@
-/// One printer per format, each with a method per kind of answer. [Printer] refuses an answer for
-/// which a format has no form. The table and the simple form share `Rows`.
+/// One printer per format. Each takes an [Answer], and most commands bring their own simple form.
+/// [Printer] refuses an answer for which a format has no form. The table and the simple form share
+/// `Rows`.
 @NullMarked
 package dev.etcdj.etcdctl.output;
 

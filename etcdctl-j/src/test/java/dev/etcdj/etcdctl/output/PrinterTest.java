@@ -73,7 +73,7 @@ class PrinterTest {
         │                2 │ unstarted │      │ http://p<&>:2 │              │       true │
         └──────────────────┴───────────┴──────┴───────────────┴──────────────┴────────────┘
         """,
-        printed(TablePrinter::new, printer -> printer.members(MEMBERS)));
+        printed(TablePrinter::new, printer -> printer.members(new Answer<>(MEMBERS))));
   }
 
   @Test
@@ -83,7 +83,9 @@ class PrinterTest {
             + "\"revision\":3,\"raft_term\":4},\"members\":[{\"ID\":18446744073709551615,"
             + "\"name\":\"n1\",\"peerURLs\":[\"http://p:1\"],\"clientURLs\":[\"http://c:1\"]},"
             + "{\"ID\":2,\"peerURLs\":[\"http://p\\u003c\\u0026\\u003e:2\"],\"isLearner\":true}]}\n",
-        printed(console -> new JsonPrinter(console, false), printer -> printer.members(MEMBERS)));
+        printed(
+            console -> new JsonPrinter(console, false),
+            printer -> printer.members(new Answer<>(MEMBERS))));
   }
 
   @Test
@@ -92,7 +94,11 @@ class PrinterTest {
         assertThrows(
             Failure.class,
             () ->
-                printed(TablePrinter::new, printer -> printer.put(new PutResponse(HEADER, null))));
+                printed(
+                    TablePrinter::new,
+                    printer ->
+                        printer.operation(
+                            new Answer<>(new PutResponse(HEADER, null)), Printer.View.PAIR)));
     assertEquals(Failure.BAD_FEATURE, failure.exitCode());
     assertEquals("table not supported as output format", failure.text());
   }
