@@ -4,9 +4,15 @@ import com.google.protobuf.MessageLite;
 import dev.etcdj.core.consensus.read.ReadCallback;
 import dev.etcdj.core.statemachine.auth.AuthInfo;
 import dev.etcdj.core.statemachine.auth.AuthState;
+import dev.etcdj.core.statemachine.auth.Permission;
 import dev.etcdj.core.statemachine.state.ReplicatedState;
 import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.proto.status.RpcError;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /// Authenticates and authorizes callers. An [Authenticator] identifies the caller, and [AuthState]
@@ -23,10 +29,12 @@ public final class Access {
 
   private final Authenticator authenticator;
   private final ReplicatedState state;
+  private final Set<StreamAccess> streams = ConcurrentHashMap.newKeySet();
 
   public Access(Authenticator authenticator, ReplicatedState state) {
     this.authenticator = authenticator;
     this.state = state;
+    state.auth().onChange((before, after) -> streams.forEach(it -> it.authChanged(before, after)));
   }
 
   /// Returns the caller's identity, or [AuthInfo#NONE] while authentication is disabled. Returns
@@ -70,22 +78,30 @@ public final class Access {
     return authState() != earlier;
   }
 
-  /// Authenticates and authorizes the caller, and returns true if both succeed. False has two
-  /// meanings. Either a check has failed, and the call was ended with the error. Or the caller's
-  /// token is not known yet, and `callback` will be called and must repeat the check.
-  public <Q extends MessageLite> boolean passesAuthorization(
-      Operation<Q> operation, Q request, Call call, ReadCallback callback) {
-    return authorizeOrFail(operation, request, call, callback) != null;
+  /// Follows the permissions of the caller until `call` is closed. The caller is the user in its
+  /// certificate until [StreamAccess#identify] names another.
+  ///
+  /// @param onChange runs on the apply loop when [StreamAccess#takeChange] has something new
+  public StreamAccess follow(StreamCall call, Consumer<StreamAccess> onChange) {
+    String certified = Objects.requireNonNullElse(call.caller().certificateName(), "");
+    StreamAccess stream = new StreamAccess(state, certified, onChange);
+    streams.add(stream);
+    call.onClose(() -> streams.remove(stream));
+    return stream;
   }
 
-  /// Works like [#passesAuthorization], but returns the caller's identity instead of true, and null
-  /// instead of false. If a check fails, this method ends the call and does not throw. It also runs
-  /// in callbacks, where no code would catch the exception and send the error to the client.
-  public <Q extends MessageLite> @Nullable AuthInfo authorizeOrFail(
-      Operation<Q> operation, Q request, Call call, ReadCallback callback) {
+  /// Authenticates and authorizes the caller of a stream that has one request, and ends the stream
+  /// if the caller later loses the permission. If a check fails, this method ends the call and does
+  /// not throw. It also runs in callbacks, where no code would send an exception to the client.
+  ///
+  /// @return the caller's identity. Null has two meanings. Either a check has failed. Or the
+  ///     caller's token is not known yet, and `callback` will be called and must repeat the check
+  public <Q extends MessageLite> @Nullable AuthInfo authorizeStream(
+      Operation<Q> operation, Q request, StreamCall call, ReadCallback callback) {
     try {
       AuthInfo principal = authenticate(operation, call, callback);
       if (principal != null) {
+        endWhenWithdrawn(call, principal, operation.upfrontPermission(request));
         authorize(principal, operation, request);
       }
       return principal;
@@ -93,6 +109,17 @@ public final class Access {
       call.fail(e);
       return null;
     }
+  }
+
+  private void endWhenWithdrawn(StreamCall call, AuthInfo principal, Permission needed) {
+    Consumer<StreamAccess> check =
+        stream -> {
+          Predicate<Permission> left = stream.takeChange();
+          if (left != null && !left.test(needed)) {
+            call.fail(RpcError.PERMISSION_DENIED.exception());
+          }
+        };
+    follow(call, stream -> call.loop().enqueue(() -> check.accept(stream))).identify(principal);
   }
 
   /// @throws EtcdException if `principal` lacks the request's [Operation#upfrontPermission]

@@ -9,8 +9,9 @@
 ///    implements.
 /// 5. [OverloadPolicy]: what overload control implements. [AdmitAll] is the simplest policy.
 ///
-/// [Access] identifies the caller with an [Authenticator] and checks the caller's permissions. A
-/// [RequestObserver] gets the [RequestRecord] of each request that ends.
+/// [Access] identifies the caller with an [Authenticator] and checks the caller's permissions.
+/// [StreamAccess] tells an open stream when they are withdrawn. A [RequestObserver] gets the
+// [RequestRecord] of each request that ends.
 ///
 /// A put takes this path:
 ///

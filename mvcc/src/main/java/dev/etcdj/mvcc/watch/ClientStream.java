@@ -69,6 +69,11 @@ final class ClientStream implements WatchStream {
   /// Whether `memory` has refused a message in this poll.
   private boolean waitsForMemory;
 
+  private WatchGuard guard = WatchGuard.NONE;
+
+  /// Whether the last message was a fragment that others follow.
+  private boolean inFragments;
+
   /// See [#countWork].
   private long work;
 
@@ -171,6 +176,11 @@ final class ClientStream implements WatchStream {
   }
 
   @Override
+  public void guardWith(WatchGuard newGuard) {
+    guard = newGuard;
+  }
+
+  @Override
   public void shed(long bytes) {
     assert owner.isCurrent() : owner;
     String reason = noMemory();
@@ -252,7 +262,7 @@ final class ClientStream implements WatchStream {
     waitsForMemory = false;
     while (!closed && !needsRoom()) {
       long told = marked.marked();
-      WatchMessage message = isPaused() ? fragments.next() : next();
+      WatchMessage message = guarded(isPaused() ? fragments.next() : next());
       if (message != null) {
         return message;
       }
@@ -274,6 +284,33 @@ final class ClientStream implements WatchStream {
       }
     }
     return null;
+  }
+
+  /// Cancels the watchers that have lost their permission. If `made` has events for one of them, or
+  /// is null, returns the next control message in its place.
+  ///
+  /// A response whose first fragment has left is finished first, because clients join fragments
+  /// without regard to their watcher. All its events are older than the change.
+  private @Nullable WatchMessage guarded(@Nullable WatchMessage made) {
+    WatchGuard.Permissions permissions = inFragments ? null : guard.takeChange();
+    WatchMessage message = made;
+    if (permissions != null) {
+      for (StoreWatcher watcher : List.copyOf(byAge)) {
+        WatchRange range = watcher.filter.range();
+        String reason = permissions.refusal(range.key, range.rangeEnd());
+        if (reason != null) {
+          cancel(watcher, reason);
+        }
+      }
+      if (made == null || (made.eventCount() > 0 && !watchers.containsKey(made.watchId()))) {
+        fragments.clear();
+        message = unsyncedSender.isExclusive() ? null : control.poll();
+      }
+    }
+    if (message != null) {
+      inFragments = message.fragment();
+    }
+    return message;
   }
 
   @Override

@@ -25,6 +25,10 @@ final class Fragments {
     return parts.poll();
   }
 
+  void clear() {
+    parts.clear();
+  }
+
   /// The first part of `whole`, or all of it when it is short enough.
   WatchMessage.Events split(WatchMessage.Events whole) {
     List<EncodedEvent> events = whole.events();

@@ -13,6 +13,11 @@ public sealed interface WatchMessage {
     return 0;
   }
 
+  /// Whether more parts of the same response follow (WATCH-90).
+  default boolean fragment() {
+    return false;
+  }
+
   /// A watcher was made (WATCH-30).
   record Created(long watchId, long revision) implements WatchMessage {}
 

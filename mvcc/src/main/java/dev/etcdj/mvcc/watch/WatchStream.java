@@ -20,6 +20,9 @@ public interface WatchStream extends UnsentEvents, AutoCloseable {
   /// Answered by [WatchMessage.Cancelled]; unknown ids are not answered (WATCH-61).
   void cancel(long watchId);
 
+  /// From now on, cancels the watchers that `guard` refuses, with [WatchMessage.Cancelled].
+  void guardWith(WatchGuard guard);
+
   /// Cancels the newest watchers until `bytes` are given back, because others need the memory.
   void shed(long bytes);
 

@@ -20,6 +20,7 @@ import dev.etcdj.proto.etcdserverpb.LeaseKeepAliveRequest;
 import dev.etcdj.proto.etcdserverpb.LeaseRevokeRequest;
 import dev.etcdj.proto.etcdserverpb.LeaseTimeToLiveRequest;
 import dev.etcdj.proto.etcdserverpb.RangeRequest;
+import dev.etcdj.proto.etcdserverpb.WatchCancelRequest;
 import dev.etcdj.proto.etcdserverpb.WatchCreateRequest;
 import dev.etcdj.proto.etcdserverpb.WatchRequest;
 import java.util.ArrayList;
@@ -53,6 +54,7 @@ final class UserGenerator {
   private final Requests requests;
   private final List<Step> steps = new ArrayList<>();
   private final Map<String, Integer> grants = new HashMap<>();
+  private final List<Step.Watch> watching = new ArrayList<>();
   private String caller = "root";
   private int streams;
   private int watchers;
@@ -193,13 +195,38 @@ final class UserGenerator {
               .setKey(key)
               .setRangeEnd(requests.rangeEnd(key))
               .setPrevKv(requests.chance(0.5))
+              .setWatchId(watchers)
               .build();
-      steps.add(
+      watching.add(
           new Step.Watch(
               "W" + caller,
               WatchRequest.newBuilder().setCreateRequest(create).build(),
               metadata()));
+      steps.add(watching.getLast());
     }
+  }
+
+  /// Cancels the watchers of `users`, who may be about to lose a permission. We would end those
+  /// watchers, and etcd would not (WATCH-15). The watchers of all others must go on.
+  private void cancelWatchersOf(List<String> users) {
+    List<Step.Watch> ending =
+        watching.stream()
+            .filter(watch -> users.stream().anyMatch(watch.stream()::endsWith))
+            .toList();
+    if (!ending.isEmpty()) {
+      steps.add(new Step.Settle());
+    }
+    for (Step.Watch watch : ending) {
+      var cancel =
+          WatchCancelRequest.newBuilder()
+              .setWatchId(watch.request().getCreateRequest().getWatchId());
+      steps.add(
+          new Step.Watch(
+              watch.stream(),
+              WatchRequest.newBuilder().setCancelRequest(cancel).build(),
+              watch.metadata()));
+    }
+    watching.removeAll(ending);
   }
 
   // ---- users and roles --------------------------------------------------------------------------
@@ -214,20 +241,22 @@ final class UserGenerator {
       case 0, 1, 2 -> grant();
       case 3, 4 -> revoke();
       case 5, 6 -> giveRole();
-      case 7 ->
-          call(
-              Verb.USER_REVOKE_ROLE,
-              AuthUserRevokeRoleRequest.newBuilder()
-                  .setName(one(USERS))
-                  .setRole(one(ROLES))
-                  .build());
+      case 7 -> {
+        String user = one(USERS);
+        cancelWatchersOf(List.of(user));
+        call(
+            Verb.USER_REVOKE_ROLE,
+            AuthUserRevokeRoleRequest.newBuilder().setName(user).setRole(one(ROLES)).build());
+      }
       case 8 -> {
         String role = one(ROLES);
+        cancelWatchersOf(USERS);
         call(Verb.ROLE_DELETE, AuthRoleDeleteRequest.newBuilder().setRole(role).build());
         addRole(role);
       }
       case 9 -> {
         String user = one(USERS);
+        cancelWatchersOf(List.of(user));
         call(Verb.USER_DELETE, AuthUserDeleteRequest.newBuilder().setName(user).build());
         addUser(user);
       }
@@ -272,6 +301,8 @@ final class UserGenerator {
   private void grant() {
     String role = one(ROLES);
     if (grants.merge(role, 1, Integer::sum) <= MAX_GRANTS) {
+      // A grant for a range that the role has replaces the access.
+      cancelWatchersOf(USERS);
       ByteString key = requests.key();
       call(
           Verb.ROLE_GRANT_PERMISSION,
@@ -287,6 +318,7 @@ final class UserGenerator {
   }
 
   private void revoke() {
+    cancelWatchersOf(USERS);
     ByteString key = requests.key();
     call(
         Verb.ROLE_REVOKE_PERMISSION,

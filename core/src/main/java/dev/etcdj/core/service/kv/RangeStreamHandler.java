@@ -93,7 +93,7 @@ final class RangeStreamHandler implements StreamHandler<RangeRequest>, ReadCallb
     AuthInfo authorized =
         call.hasEnded() || received == null
             ? null
-            : access.authorizeOrFail(operation, received, call, this);
+            : access.authorizeStream(operation, received, call, this);
     if (authorized == null || received == null) {
       return;
     }

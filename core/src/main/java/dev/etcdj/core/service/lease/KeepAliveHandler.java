@@ -195,7 +195,7 @@ final class KeepAliveHandler implements StreamHandler<LeaseKeepAliveRequest> {
     }
 
     /// Returns whether the caller may renew the lease. Also returns false while authentication has
-    /// to wait. Unlike [Access#passesAuthorization], this method does not end the call immediately
+    /// to wait. Unlike [Access#authorizeStream], this method does not end the call immediately
     /// on an error, because the error must be sent after the responses to earlier requests.
     private boolean isPermitted() {
       EtcdException refusal;

@@ -3,21 +3,26 @@ package dev.etcdj.core.service.watch;
 import dev.etcdj.core.consensus.read.ReadCallback;
 import dev.etcdj.core.pipeline.Access;
 import dev.etcdj.core.pipeline.ProgressAfterReads;
+import dev.etcdj.core.pipeline.StreamAccess;
 import dev.etcdj.core.pipeline.StreamCall;
 import dev.etcdj.core.pipeline.StreamHandler;
 import dev.etcdj.core.pipeline.WatchFlowControl;
 import dev.etcdj.core.pipeline.WatchSendTimer;
 import dev.etcdj.core.refusal.RefusalReason;
 import dev.etcdj.core.statemachine.auth.AuthInfo;
+import dev.etcdj.core.statemachine.auth.Permission;
 import dev.etcdj.core.statemachine.wire.WatchReply;
+import dev.etcdj.mvcc.watch.WatchGuard;
 import dev.etcdj.mvcc.watch.WatchMessage;
 import dev.etcdj.mvcc.watch.WatchSpec;
 import dev.etcdj.mvcc.watch.WatchStream;
 import dev.etcdj.proto.etcdserverpb.WatchCreateRequest;
 import dev.etcdj.proto.etcdserverpb.WatchRequest;
 import dev.etcdj.proto.status.EtcdException;
+import dev.etcdj.proto.status.RpcError;
 import dev.etcdj.proto.wire.WireMessage;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /// Serves one `Watch` call: creates and cancels watchers on a [WatchStream], and sends the messages
@@ -44,6 +49,7 @@ final class WatchHandler
   private final WatchOperations.Watch operation;
   private final StreamCall call;
   private final Access access;
+  private final StreamAccess streamAccess;
   private final WatchStream stream;
 
   /// Is notified whether this stream can send, so that the overload policy can throttle writes when
@@ -84,6 +90,8 @@ final class WatchHandler
     this.access = access;
     this.watchFlowControl = call.permit().openWatch(operation.watches, this::wake);
     this.stream = watchFlowControl.stream();
+    this.streamAccess = access.follow(call, _ -> wake());
+    stream.guardWith(this::narrowedPermissions);
     this.progress = operation.progressAfterReads.open(call.connection(), call.loop(), stream);
     operation.opened(call, watchFlowControl);
     call.limitQueuedBytes(QUEUED_BYTES);
@@ -192,6 +200,7 @@ final class WatchHandler
         if (principal == null) {
           return false;
         }
+        streamAccess.identify(principal);
         EtcdException refusal = access.permissionError(principal, operation, request);
         if (refusal != null) {
           throw refusal;
@@ -203,6 +212,18 @@ final class WatchHandler
       stream.refuse(WatchAuthErrors.cancelReason(e));
     }
     return true;
+  }
+
+  /// The stream's [WatchGuard]. A watcher that has lost its permission is cancelled with
+  // "permission
+  /// denied". The stream's other watchers go on.
+  private WatchGuard.@Nullable Permissions narrowedPermissions() {
+    Predicate<Permission> left = streamAccess.takeChange();
+    if (left == null) {
+      return null;
+    }
+    String reason = WatchAuthErrors.cancelReason(RpcError.PERMISSION_DENIED.exception());
+    return (key, rangeEnd) -> left.test(new Permission.Read(key, rangeEnd)) ? null : reason;
   }
 
   /// Resumes a create request that was waiting for authentication. Called on any thread when this

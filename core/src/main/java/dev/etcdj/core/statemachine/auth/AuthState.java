@@ -133,6 +133,12 @@ public final class AuthState {
     return enabled ? new AuthInfo(ROOT, revision) : AuthInfo.NONE;
   }
 
+  /// Whether `user` may lack a permission here that it had in `earlier`. It is false if neither the
+  /// user's roles nor their permissions have changed.
+  public boolean mayPermitLessThan(AuthState earlier, String user) {
+    return enabled && !(earlier.enabled && Objects.equals(rightsOf(user), earlier.rightsOf(user)));
+  }
+
   /// Checks whether `principal` has the permission `needed`. Returns the error for the client if
   /// not, or null if the request is allowed. Every request is allowed while authentication is
   /// disabled.

@@ -16,7 +16,9 @@ import dev.etcdj.proto.authpb.Role;
 import dev.etcdj.proto.authpb.User;
 import dev.etcdj.proto.check.InvariantViolation;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
@@ -37,6 +39,20 @@ public final class AuthStore implements StatePart {
   /// Is notified of logins and logouts. This field is set during startup, before the apply loop
   /// runs.
   private AuthListener listener = AuthListener.NONE;
+
+  private final List<BiConsumer<AuthState, AuthState>> observers = new CopyOnWriteArrayList<>();
+
+  /// Gives `observer` the old and the new state after each change. It runs on the apply loop before
+  /// the next entry is applied, and must not block.
+  public void onChange(BiConsumer<AuthState, AuthState> observer) {
+    observers.add(observer);
+  }
+
+  private void publish(AuthState after) {
+    AuthState before = current;
+    current = after;
+    observers.forEach(observer -> observer.accept(before, after));
+  }
 
   /// Sets the listener for logins and logouts. Call this before the apply loop starts.
   public void listen(AuthListener listener) {
@@ -61,12 +77,12 @@ public final class AuthStore implements StatePart {
         view,
         Bucket.AUTH_ROLES,
         (name, row) -> roles.put(name.toStringUtf8(), parse(Role.parser(), row)));
-    current =
+    publish(
         AuthState.of(
             enabled != null && enabled.length == 1 && enabled[0] == 1,
             revision == null ? AuthState.INITIAL.revision() : RowKeys.authRevision(revision),
             users,
-            roles);
+            roles));
     holders.clear();
     users.keySet().forEach(name -> forEachRole(current, name, holders::put));
     // Simple tokens are kept only in memory, so they become invalid when the users are reloaded
@@ -99,7 +115,7 @@ public final class AuthStore implements StatePart {
         forEachRole(current, name, holders::remove);
         forEachRole(after, name, holders::put);
       }
-      current = after;
+      publish(after);
     }
     change.notifyListener(listener);
     return result;

@@ -101,8 +101,8 @@ final class SnapshotHandler implements StreamHandler<SnapshotRequest>, ReadCallb
 
   private void begin() {
     if (call.hasEnded()
-        || !access.passesAuthorization(
-            operation, SnapshotRequest.getDefaultInstance(), call, this)) {
+        || access.authorizeStream(operation, SnapshotRequest.getDefaultInstance(), call, this)
+            == null) {
       return;
     }
     operation.queue.begin(call, this::start);
