@@ -27,6 +27,10 @@ module dev.etcdj.proto {
   exports dev.etcdj.proto.v3electionpb;
   exports dev.etcdj.proto.v3lockpb;
   exports dev.etcdj.proto.walpb;
+  exports dev.etcdj.proto.files to
+      dev.etcdj.mvcc,
+      dev.etcdj.wal,
+      etcd.j.server;
   exports dev.etcdj.proto.host to
       dev.etcdj.client,
       etcd.j.server;

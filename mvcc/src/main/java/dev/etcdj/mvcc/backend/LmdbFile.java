@@ -6,6 +6,7 @@ import static java.nio.file.StandardOpenOption.READ;
 import static java.nio.file.StandardOpenOption.WRITE;
 
 import dev.etcdj.proto.check.StorageException;
+import dev.etcdj.proto.files.DurableFiles;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -13,7 +14,6 @@ import java.nio.file.DirectoryIteratorException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.nio.file.attribute.FileAttribute;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.EnumMap;
@@ -158,11 +158,11 @@ final class LmdbFile {
       ZstdLibrary.load(directory);
       LmdbFile lmdb = open(new Names(file, file), lock, options, created);
       try {
-        sync(directory);
-      } catch (StorageException e) {
+        DurableFiles.syncDirectory(directory);
+      } catch (IOException e) {
         lmdb.env.close();
         lmdb.dictionaries.close();
-        throw e;
+        throw new StorageException(directory, -1, "cannot be synced", e);
       }
       return lmdb;
     } catch (RuntimeException e) { // LMDB may give a code that the library has no name for
@@ -246,16 +246,14 @@ final class LmdbFile {
   /// @throws StorageException when it is not there for certain. If it is [#inPlace] all the same,
   ///     it is unknown which of the two a crash would leave
   void takePlace() {
-    sync(names.opened());
     try {
-      Files.move(names.opened(), file, StandardCopyOption.ATOMIC_MOVE);
+      DurableFiles.replace(names.opened(), file);
       inPlace = true;
     } catch (IOException e) {
       // A file that is still under its old name has not been moved.
       inPlace = !Files.exists(names.opened());
       throw new StorageException(file, -1, "cannot be replaced: " + e.getMessage(), e);
     }
-    sync(file.resolveSibling("."));
   }
 
   /// Whether a crash may leave this file as the store.
@@ -495,15 +493,6 @@ final class LmdbFile {
 
   private static StorageException failure(Path file, String what, RuntimeException cause) {
     return new StorageException(file, -1, what + ": " + cause.getMessage(), cause);
-  }
-
-  /// Makes a file, or the names in a directory, durable.
-  static void sync(Path path) {
-    try (FileChannel channel = FileChannel.open(path, READ)) {
-      channel.force(true);
-    } catch (IOException e) {
-      throw new StorageException(path, -1, "cannot be synced", e);
-    }
   }
 
   /// No transaction may be open. A copy that has not taken its place is removed.

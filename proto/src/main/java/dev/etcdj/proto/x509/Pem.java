@@ -1,11 +1,10 @@
 package dev.etcdj.proto.x509;
 
+import dev.etcdj.proto.files.FileErrors;
 import dev.etcdj.proto.text.Base64Text;
 import dev.etcdj.proto.text.TextFiles;
 import java.io.IOException;
-import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
-import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.PrivateKey;
@@ -121,12 +120,8 @@ public final class Pem {
   public static byte[] read(Path file) throws IOException {
     try {
       return Files.readAllBytes(file);
-    } catch (NoSuchFileException e) {
-      throw new IOException("open " + file + ": no such file or directory", e);
-    } catch (AccessDeniedException e) {
-      throw new IOException("open " + file + ": permission denied", e);
     } catch (IOException e) {
-      throw new IOException("read " + file + ": " + e.getMessage(), e);
+      throw new IOException(FileErrors.unreadable(file, e), e);
     }
   }
 }

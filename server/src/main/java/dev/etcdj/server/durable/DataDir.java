@@ -1,12 +1,12 @@
 package dev.etcdj.server.durable;
 
 import dev.etcdj.mvcc.bbolt.BboltReader;
+import dev.etcdj.proto.files.FileErrors;
 import dev.etcdj.server.config.ServerConfig;
 import dev.etcdj.server.config.StorageConfig;
 import dev.etcdj.wal.io.FileStore;
 import dev.etcdj.wal.io.FullDisk;
 import java.io.IOException;
-import java.nio.file.AccessDeniedException;
 import java.nio.file.DirectoryIteratorException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.FileAlreadyExistsException;
@@ -164,15 +164,9 @@ public record DataDir(Path root, Path wal) {
     }
   }
 
+  /// A directory cannot be created where a file has its name.
   private static String reason(FileSystemException e) {
-    if (e.getReason() != null) {
-      return e.getReason();
-    }
-    return switch (e) {
-      case AccessDeniedException _ -> "permission denied";
-      case FileAlreadyExistsException _ -> "not a directory";
-      default -> e.getClass().getSimpleName();
-    };
+    return e instanceof FileAlreadyExistsException ? "not a directory" : FileErrors.reason(e);
   }
 
   /// Removes what a member that was killed left. Only for who holds the folder: the files may be

@@ -132,13 +132,13 @@ public final class Fence {
   ///
   /// @return why the member was out, or [Kind#LIFTED] if it was not
   public static Kind lift(FileStore files, DataDir dir) throws IOException {
-    boolean wasKept = delete(files, keptPath(dir));
-    boolean wasRemoved = delete(files, dir.removed());
+    boolean wasKept = files.deleteDurably(keptPath(dir));
+    boolean wasRemoved = files.deleteDurably(dir.removed());
     Mark mark;
     try {
       mark = read(files, path(dir));
     } catch (UnknownMarkException _) {
-      var _ = delete(files, path(dir));
+      var _ = files.deleteDurably(path(dir));
       return Kind.REPLACED;
     }
     if (mark == null || mark.kind() == Kind.LIFTED) {
@@ -148,7 +148,7 @@ public final class Fence {
       // The record is still in the backup, and would raise the fence again.
       write(files, path(dir), new Mark(Kind.LIFTED, mark.revision()));
     } else {
-      var _ = delete(files, path(dir));
+      var _ = files.deleteDurably(path(dir));
     }
     return mark.kind();
   }
@@ -231,7 +231,7 @@ public final class Fence {
 
   private static void deleteAtStart(FileStore files, Path path) throws StartException {
     try {
-      var _ = delete(files, path);
+      var _ = files.deleteDurably(path);
     } catch (IOException e) {
       throw new StartException("cannot remove %s: %s".formatted(path, e), e);
     }
@@ -254,30 +254,8 @@ public final class Fence {
   }
 
   private static void write(FileStore files, Path path, Mark mark) throws IOException {
-    Path temporary = path.resolveSibling("tmp-fence");
-    files.delete(temporary);
-    try (StoredFile file = files.open(temporary, FileStore.Access.CREATE)) {
-      String kind = mark.kind().name().toLowerCase(Locale.ROOT);
-      ByteBuffer line = US_ASCII.encode("1 " + kind + " " + mark.revision() + "\n");
-      var _ = file.write(line, 0);
-      var _ = file.sync();
-    }
-    files.rename(temporary, path);
-    files.syncDirectory(folderOf(path));
-  }
-
-  /// Returns whether there was such a file.
-  private static boolean delete(FileStore files, Path path) throws IOException {
-    if (!files.exists(path)) {
-      return false;
-    }
-    files.delete(path);
-    files.syncDirectory(folderOf(path));
-    return true;
-  }
-
-  private static Path folderOf(Path file) {
-    return Objects.requireNonNull(file.toAbsolutePath().getParent());
+    String line = "1 " + mark.kind().name().toLowerCase(Locale.ROOT) + " " + mark.revision() + "\n";
+    files.replace(path, path.resolveSibling("tmp-fence"), US_ASCII.encode(line));
   }
 
   private static final class UnknownMarkException extends IOException {

@@ -1,14 +1,13 @@
 package dev.etcdj.server.durable;
 
 import dev.etcdj.wal.io.FileStore;
+import dev.etcdj.wal.io.RealFileStore;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.DirectoryNotEmptyException;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Comparator;
-import java.util.stream.Stream;
 
 /// Clears away what a command has made for itself.
 public final class Folders {
@@ -19,10 +18,8 @@ public final class Folders {
     if (!Files.exists(folder)) {
       return;
     }
-    try (Stream<Path> all = Files.walk(folder)) {
-      for (Path path : all.sorted(Comparator.reverseOrder()).toList()) {
-        Files.delete(path);
-      }
+    try {
+      delete(new RealFileStore(), folder);
     } catch (IOException e) {
       throw new UncheckedIOException("cannot remove " + folder, e);
     }

@@ -2,15 +2,12 @@ package dev.etcdj.server.durable;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
+import dev.etcdj.proto.files.DurableFiles;
 import dev.etcdj.wal.io.FileStore;
 import dev.etcdj.wal.io.RealFileStore;
-import dev.etcdj.wal.io.StoredFile;
 import java.io.IOException;
-import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
-import java.nio.file.StandardOpenOption;
 import java.util.Objects;
 
 /// A file in the data directory that tells the next start of the member what to do first.
@@ -65,21 +62,11 @@ public enum MarkerFile {
       case DAMAGED -> Files.writeString(path, text);
       case RECOVERING -> {
         createSnapDirectory(files, dir);
-        Path temporary = path.resolveSibling("tmp-" + fileName);
-        files.delete(temporary);
-        try (StoredFile file = files.open(temporary, FileStore.Access.CREATE)) {
-          var _ = file.write(US_ASCII.encode(text), 0);
-          var _ = file.sync();
-        }
-        files.rename(temporary, path);
-        files.syncDirectory(dir.snap());
+        files.replace(path, path.resolveSibling("tmp-" + fileName), US_ASCII.encode(text));
       }
       case REFETCH -> {
-        Path temporary = path.resolveSibling(fileName + ".tmp");
-        Files.writeString(temporary, text);
-        sync(temporary);
-        Files.move(temporary, path, StandardCopyOption.ATOMIC_MOVE);
-        sync(dir.root());
+        // A FileStore would hide it from a member that runs as another user than this process.
+        DurableFiles.replace(Files.writeString(path.resolveSibling(fileName + ".tmp"), text), path);
       }
     }
   }
@@ -95,7 +82,7 @@ public enum MarkerFile {
       }
       case REFETCH -> {
         Files.delete(path);
-        sync(dir.root());
+        DurableFiles.syncDirectory(dir.root());
       }
     }
   }
@@ -106,12 +93,6 @@ public enum MarkerFile {
     Path member = Objects.requireNonNull(dir.snap().getParent());
     files.syncDirectory(member);
     // The operator may just have renamed data that was set aside.
-    files.syncDirectory(Objects.requireNonNull(member.toAbsolutePath().getParent()));
-  }
-
-  private static void sync(Path path) throws IOException {
-    try (FileChannel channel = FileChannel.open(path, StandardOpenOption.READ)) {
-      channel.force(true);
-    }
+    files.syncDirectory(DurableFiles.directoryOf(member));
   }
 }

@@ -9,11 +9,10 @@ import dev.etcdj.server.durable.snapshot.SnapshotInstall;
 import dev.etcdj.wal.Wal;
 import dev.etcdj.wal.WalConfig;
 import dev.etcdj.wal.io.MemoryFileStore;
+import dev.etcdj.wal.io.RealFileStore;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Comparator;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// The log and the store of one member, in memory. A member that is started on it again has its
@@ -75,13 +74,8 @@ public final class MemoryDisk implements AutoCloseable {
   /// Forgets everything. No member runs on it any more. A second call does nothing.
   @Override
   public void close() {
-    if (Files.notExists(folder)) {
-      return;
-    }
-    try (Stream<Path> left = Files.walk(folder)) {
-      for (Path file : left.sorted(Comparator.reverseOrder()).toList()) {
-        Files.delete(file);
-      }
+    try {
+      Folders.delete(new RealFileStore(), folder);
     } catch (IOException e) {
       throw new StorageException(folder, -1, "cannot be deleted", e);
     }

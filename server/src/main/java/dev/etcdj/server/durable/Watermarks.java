@@ -68,10 +68,7 @@ public final class Watermarks {
   static Watermarks anew(FileStore files, Path folder) throws StartException {
     Watermarks watermarks = new Watermarks(files, folder);
     try {
-      if (files.exists(watermarks.path)) {
-        files.delete(watermarks.path);
-        files.syncDirectory(folder);
-      }
+      var _ = files.deleteDurably(watermarks.path);
     } catch (IOException e) {
       throw new StartException("cannot remove %s: %s".formatted(watermarks.path, e), e);
     }

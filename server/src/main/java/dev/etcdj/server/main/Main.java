@@ -2,6 +2,7 @@ package dev.etcdj.server.main;
 
 import dev.etcdj.core.membership.MemberReplacedException;
 import dev.etcdj.proto.check.StorageException;
+import dev.etcdj.proto.files.FileErrors;
 import dev.etcdj.proto.host.ProgramName;
 import dev.etcdj.server.cluster.corruption.MemberCorruptException;
 import dev.etcdj.server.cluster.corruption.ReplicaDiffersException;
@@ -11,7 +12,6 @@ import dev.etcdj.server.config.ServerConfig;
 import dev.etcdj.server.config.Version;
 import dev.etcdj.server.config.flags.ConfigLoader;
 import dev.etcdj.server.durable.DataDir;
-import dev.etcdj.server.durable.FileErrors;
 import dev.etcdj.server.durable.RefetchRequest;
 import dev.etcdj.server.durable.StartException;
 import dev.etcdj.server.durable.convert.DirectoryImport;

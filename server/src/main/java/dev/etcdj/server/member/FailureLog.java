@@ -2,10 +2,10 @@ package dev.etcdj.server.member;
 
 import dev.etcdj.core.membership.MemberReplacedException;
 import dev.etcdj.proto.check.StorageException;
+import dev.etcdj.proto.files.FileErrors;
 import dev.etcdj.raft.check.LostEntries;
 import dev.etcdj.server.cluster.corruption.MemberCorruptException;
 import dev.etcdj.server.cluster.corruption.ReplicaDiffersException;
-import dev.etcdj.server.durable.FileErrors;
 import dev.etcdj.server.durable.MemberLog;
 import dev.etcdj.server.membership.MemberRemovedException;
 import dev.etcdj.server.observability.logging.ExitLog;

@@ -108,6 +108,7 @@ class ArchitectureTest {
     "dev.etcdj.server.observability.metrics..",
     "dev.etcdj.server.transport.http..",
     "dev.etcdj.server.transport.tls..",
+    "dev.etcdj.proto.files..",
     "dev.etcdj.proto.x509..",
     "dev.etcdj.client..",
     "dev.etcdj.etcdctl..",
@@ -448,7 +449,10 @@ class ArchitectureTest {
           .haveFullyQualifiedName("java.io.File")
           .orShould()
           .dependOnClassesThat()
-          .haveFullyQualifiedName("java.io.RandomAccessFile");
+          .haveFullyQualifiedName("java.io.RandomAccessFile")
+          .orShould()
+          .dependOnClassesThat()
+          .haveFullyQualifiedName("dev.etcdj.proto.files.DurableFiles");
 
   /// The intrinsic of that decoder can write beyond its array on a user's JDK (ADR 2).
   @ArchTest

@@ -1,6 +1,8 @@
 package dev.etcdj.wal.io;
 
+import dev.etcdj.proto.files.DurableFiles;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.List;
 
@@ -59,4 +61,27 @@ public interface FileStore {
 
   /// Makes the names in `directory` durable.
   void syncDirectory(Path directory) throws IOException;
+
+  /// Creates or replaces a small file, atomically and durably.
+  ///
+  /// @param temporary a name in the same directory; a file that a crash left there is deleted
+  default void replace(Path file, Path temporary, ByteBuffer content) throws IOException {
+    delete(temporary);
+    try (StoredFile written = open(temporary, Access.CREATE)) {
+      var _ = written.write(content, 0);
+      var _ = written.sync();
+    }
+    rename(temporary, file);
+    syncDirectory(DurableFiles.directoryOf(file));
+  }
+
+  /// Deletes a file durably, and returns whether there was one.
+  default boolean deleteDurably(Path file) throws IOException {
+    if (!exists(file)) {
+      return false;
+    }
+    delete(file);
+    syncDirectory(DurableFiles.directoryOf(file));
+    return true;
+  }
 }

@@ -1,9 +1,9 @@
 package dev.etcdj.wal.io;
 
 import dev.etcdj.proto.check.StorageException;
+import dev.etcdj.proto.files.DurableFiles;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.nio.channels.ClosedChannelException;
 import java.nio.channels.FileChannel;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
@@ -113,16 +113,6 @@ public final class RealFileStore implements FileStore {
 
   @Override
   public void syncDirectory(Path directory) throws IOException {
-    try (FileChannel channel = FileChannel.open(directory, StandardOpenOption.READ)) {
-      try {
-        channel.force(true);
-      } catch (ClosedChannelException interrupted) {
-        throw interrupted;
-      } catch (IOException e) {
-        // The JDK's message is only the error's text, such as "Invalid argument".
-        throw new IOException(
-            "failed to fsync directory %s: %s".formatted(directory, e.getMessage()), e);
-      }
-    }
+    DurableFiles.syncDirectory(directory);
   }
 }

@@ -1,26 +1,24 @@
 package dev.etcdj.server.backup.store;
 
-import dev.etcdj.wal.io.FileStore;
-import dev.etcdj.wal.io.RealFileStore;
+import static dev.etcdj.proto.files.DurableFiles.directoryOf;
+
+import dev.etcdj.proto.files.DurableFiles;
+import dev.etcdj.proto.files.FileErrors;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
-import java.nio.file.AccessDeniedException;
 import java.nio.file.DirectoryIteratorException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
-import java.nio.file.NotDirectoryException;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.util.List;
 import java.util.NavigableSet;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeSet;
 import java.util.stream.Stream;
@@ -40,7 +38,6 @@ public final class DirectoryStore implements ObjectStore {
   private static final int WRITE_BYTES = 256 << 10;
 
   private final Path root;
-  private final FileStore files = new RealFileStore();
 
   /// Read by every thread that calls the store.
   private volatile boolean hadFolders;
@@ -73,7 +70,7 @@ public final class DirectoryStore implements ObjectStore {
       Files.deleteIfExists(written);
     }
     // An earlier attempt may have linked the object and ended before this sync.
-    files.syncDirectory(parent(target));
+    DurableFiles.syncDirectory(directoryOf(target));
     return created;
   }
 
@@ -85,23 +82,22 @@ public final class DirectoryStore implements ObjectStore {
         target -> {
           Path written = writeBeside(target, contents);
           try {
-            Files.move(written, target, StandardCopyOption.ATOMIC_MOVE);
+            DurableFiles.rename(written, target);
           } finally {
             Files.deleteIfExists(written);
           }
-          files.syncDirectory(parent(target));
           return target;
         });
   }
 
   /// The temporary name begins with the target's, so that retention removes what a crash leaves.
   private Path writeBeside(Path target, byte[] contents) throws IOException {
-    if (!Files.isDirectory(parent(target)) || parent(target).equals(root)) {
+    if (!Files.isDirectory(directoryOf(target)) || directoryOf(target).equals(root)) {
       requireMounted();
-      createFolder(parent(target));
+      createFolder(directoryOf(target));
     }
-    saw(parent(target));
-    Path file = Files.createTempFile(parent(target), target.getFileName() + ".", ".tmp");
+    saw(directoryOf(target));
+    Path file = Files.createTempFile(directoryOf(target), target.getFileName() + ".", ".tmp");
     try (FileChannel out = FileChannel.open(file, StandardOpenOption.WRITE)) {
       for (int at = 0; at < contents.length; ) {
         at += out.write(ByteBuffer.wrap(contents, at, Math.min(WRITE_BYTES, contents.length - at)));
@@ -114,16 +110,12 @@ public final class DirectoryStore implements ObjectStore {
     }
   }
 
-  private static Path parent(Path path) {
-    return Objects.requireNonNull(path.getParent());
-  }
-
   private void createFolder(Path folder) throws IOException {
     if (!Files.isDirectory(folder)) {
-      createFolder(parent(folder));
+      createFolder(directoryOf(folder));
       Files.createDirectories(folder);
       try {
-        files.syncDirectory(parent(folder));
+        DurableFiles.syncDirectory(directoryOf(folder));
       } catch (IOException e) {
         // The next write would take the folder for durable. This deletes it only if it is still
         // empty.
@@ -144,7 +136,7 @@ public final class DirectoryStore implements ObjectStore {
 
   private byte @Nullable [] read(Path file, int maxBytes) throws IOException {
     try (InputStream in = Files.newInputStream(file)) {
-      saw(parent(file));
+      saw(directoryOf(file));
       return in.readNBytes(maxBytes);
     } catch (NoSuchFileException e) {
       requireMounted();
@@ -227,14 +219,9 @@ public final class DirectoryStore implements ObjectStore {
     try {
       return call.apply(root.resolve(name));
     } catch (FileSystemException e) {
-      String cause =
-          switch (e) {
-            case AccessDeniedException _ -> e.getFile() + ": permission denied";
-            case NoSuchFileException _ -> e.getFile() + ": no such file or directory";
-            case FileAlreadyExistsException _, NotDirectoryException _ ->
-                e.getFile() + ": not a directory";
-            default -> e.getMessage();
-          };
+      String reason =
+          e instanceof FileAlreadyExistsException ? "not a directory" : FileErrors.reason(e);
+      String cause = e.getFile() + ": " + reason;
       throw new IOException("cannot %s %s in %s: %s".formatted(verb, name, root, cause), e);
     }
   }

@@ -4,6 +4,7 @@ import static dev.etcdj.server.config.ConfigException.refused;
 import static dev.etcdj.server.config.ConfigException.require;
 
 import com.google.protobuf.ByteString;
+import dev.etcdj.proto.files.FileErrors;
 import dev.etcdj.proto.text.Base64Text;
 import dev.etcdj.proto.text.GoNumbers;
 import dev.etcdj.proto.text.TextFiles;
@@ -13,9 +14,7 @@ import java.io.InputStream;
 import java.math.BigInteger;
 import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
-import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -94,16 +93,12 @@ public final class YamlDocument {
         throw refused("read %s: a configuration file has at most 1 MiB".formatted(file));
       }
       return parse(TextFiles.decodeStrictly(bytes));
-    } catch (NoSuchFileException e) {
-      throw refused("open %s: no such file or directory".formatted(file));
-    } catch (AccessDeniedException e) {
-      throw refused("open %s: permission denied".formatted(file));
     } catch (CharacterCodingException e) {
       throw refused(
           "error converting YAML to JSON: yaml: %s is not valid UTF-8: save it as UTF-8"
               .formatted(file));
     } catch (IOException e) {
-      throw refused("read %s: %s".formatted(file, e.getMessage()));
+      throw refused(FileErrors.unreadable(file, e));
     } catch (MarkedYAMLException e) {
       throw refused(
           "error converting YAML to JSON: yaml: line %d: %s"

@@ -2,17 +2,15 @@ package dev.etcdj.server.durable.convert;
 
 import dev.etcdj.proto.check.StorageException;
 import dev.etcdj.server.durable.DataDir;
+import dev.etcdj.server.durable.Folders;
 import dev.etcdj.server.durable.StartException;
 import dev.etcdj.wal.io.FullDisk;
 import dev.etcdj.wal.io.RealFileStore;
 import java.io.IOException;
-import java.nio.channels.FileChannel;
 import java.nio.file.DirectoryStream;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;
-import java.nio.file.LinkOption;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.nio.file.attribute.PosixFileAttributeView;
 import java.nio.file.attribute.PosixFileAttributes;
 import org.slf4j.Logger;
@@ -32,19 +30,6 @@ final class ConversionFiles {
     FullDisk full = FullDisk.look(new RealFileStore(), folder, bytes);
     if (full != null) {
       throw new StartException(full + " for the conversion");
-    }
-  }
-
-  /// Syncs `file`, renames it over `target`, and syncs the directory.
-  static void replace(Path target, Path file) throws IOException {
-    sync(file);
-    Files.move(file, target, StandardCopyOption.ATOMIC_MOVE);
-    sync(target.resolveSibling("."));
-  }
-
-  private static void sync(Path path) throws IOException {
-    try (FileChannel channel = FileChannel.open(path)) {
-      channel.force(true);
     }
   }
 
@@ -106,14 +91,7 @@ final class ConversionFiles {
   static void removeUnused(DataDir dir, String glob) {
     try (DirectoryStream<Path> unused = Files.newDirectoryStream(dir.snap(), glob)) {
       for (Path path : unused) {
-        if (Files.isDirectory(path, LinkOption.NOFOLLOW_LINKS)) {
-          try (DirectoryStream<Path> contents = Files.newDirectoryStream(path)) {
-            for (Path file : contents) {
-              Files.delete(file);
-            }
-          }
-        }
-        Files.delete(path);
+        Folders.delete(new RealFileStore(), path);
       }
     } catch (IOException e) {
       LOG.atWarn().addKeyValue("error", e.toString()).log("cannot delete an unused file");

@@ -17,6 +17,7 @@ import dev.etcdj.mvcc.bbolt.BboltReader;
 import dev.etcdj.mvcc.bbolt.BboltWriter;
 import dev.etcdj.mvcc.schema.Meta;
 import dev.etcdj.proto.check.StorageException;
+import dev.etcdj.proto.files.DurableFiles;
 import dev.etcdj.raft.log.Entry;
 import dev.etcdj.server.config.StorageConfig;
 import dev.etcdj.server.durable.DataDir;
@@ -200,7 +201,7 @@ public final class DirectoryExport {
             new WalSnapshot(index, term, ClusterMembership.confState(rows.members()));
         addSnapshot(point, rows, log.wal());
       }
-      ConversionFiles.replace(dir.db(), file);
+      DurableFiles.replace(file, dir.db());
     } finally {
       ConversionFiles.removeTemporary(dir);
     }
@@ -310,7 +311,7 @@ public final class DirectoryExport {
       write(channel, ByteBuffer.wrap(SnapFile.encode(point, v2Store)), 0);
     }
     ConversionFiles.copyOwner(dir.db(), file);
-    ConversionFiles.replace(SnapFile.path(dir.snap(), point), file);
+    DurableFiles.replace(file, SnapFile.path(dir.snap(), point));
     wal.appendBase(point);
     for (SegmentName name : SegmentName.among(files.list(dir.wal()))) {
       ConversionFiles.copyOwner(dir.db(), dir.wal().resolve(name.fileName()));

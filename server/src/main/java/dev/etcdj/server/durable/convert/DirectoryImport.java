@@ -13,6 +13,7 @@ import dev.etcdj.mvcc.backend.LmdbBackend;
 import dev.etcdj.mvcc.backend.LmdbOptions;
 import dev.etcdj.mvcc.backend.ReadView;
 import dev.etcdj.proto.check.StorageException;
+import dev.etcdj.proto.files.DurableFiles;
 import dev.etcdj.server.config.ServerConfig;
 import dev.etcdj.server.durable.DataDir;
 import dev.etcdj.server.durable.MemberStorage;
@@ -187,7 +188,7 @@ public final class DirectoryImport {
         wal.close();
         EtcdDirectory.repairWal(dir, config.storage().walSegmentBytes());
       }
-      ConversionFiles.replace(dir.db(), building().resolve("db"));
+      DurableFiles.replace(building().resolve("db"), dir.db());
     } finally {
       ConversionFiles.removeTemporary(dir);
     }

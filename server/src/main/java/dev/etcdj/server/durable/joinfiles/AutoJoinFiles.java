@@ -103,7 +103,7 @@ public final class AutoJoinFiles {
 
   /// The member serves again.
   public void forgetRemoval() throws IOException {
-    var _ = take(removal);
+    var _ = files.deleteDurably(removal);
   }
 
   /// Whether a restore is running here, or was cut off.
@@ -157,7 +157,7 @@ public final class AutoJoinFiles {
 
   /// Must be durable before the first client is served.
   public void endJoining() throws IOException {
-    var _ = take(joining);
+    var _ = files.deleteDurably(joining);
   }
 
   /// Makes the directory of a stopped member empty with one rename. What the member knows of its
@@ -207,7 +207,7 @@ public final class AutoJoinFiles {
       files.syncDirectory(dir.root());
     }
     // It would bring the member's former ID back.
-    var _ = take(MarkerFile.REFETCH.path(dir));
+    var _ = files.deleteDurably(MarkerFile.REFETCH.path(dir));
     LOG.atWarn().addKeyValue("path", aside).log("auto-join: set the member's data aside");
     return aside;
   }
@@ -263,7 +263,7 @@ public final class AutoJoinFiles {
   /// Removes the request for good.
   public void withdraw(OperatorRequest request) throws IOException {
     for (Taken form : Taken.formsOf(request)) {
-      var _ = take(path(form));
+      var _ = files.deleteDurably(path(form));
     }
   }
 
@@ -271,7 +271,7 @@ public final class AutoJoinFiles {
   public @Nullable Taken takeRequest() throws IOException {
     for (OperatorRequest request : OperatorRequest.values()) {
       for (Taken form : Taken.formsOf(request)) {
-        if (take(path(form))) {
+        if (files.deleteDurably(path(form))) {
           return form;
         }
       }
@@ -316,15 +316,5 @@ public final class AutoJoinFiles {
     if (!files.exists(file)) {
       files.open(file, FileStore.Access.CREATE).close();
     }
-  }
-
-  /// Deletes a file durably, and returns whether there was one.
-  private boolean take(Path file) throws IOException {
-    if (!files.exists(file)) {
-      return false;
-    }
-    files.delete(file);
-    files.syncDirectory(dir.root());
-    return true;
   }
 }

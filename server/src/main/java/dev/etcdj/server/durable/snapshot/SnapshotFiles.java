@@ -4,6 +4,7 @@ import dev.etcdj.mvcc.backend.Bucket;
 import dev.etcdj.mvcc.backend.BulkIo;
 import dev.etcdj.mvcc.bbolt.BboltReader;
 import dev.etcdj.proto.check.StorageException;
+import dev.etcdj.proto.files.DurableFiles;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
@@ -12,7 +13,6 @@ import java.nio.file.DirectoryIteratorException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.security.MessageDigest;
 import java.util.function.LongSupplier;
@@ -80,10 +80,9 @@ public final class SnapshotFiles implements SnapshotStore {
 
   private long moveIntoPlace(long index, Path file, LongSupplier nanoClock) throws IOException {
     long began = nanoClock.getAsLong();
-    sync(file);
+    DurableFiles.sync(file);
     long synced = nanoClock.getAsLong();
-    Files.move(file, file(index), StandardCopyOption.ATOMIC_MOVE);
-    syncFolder();
+    DurableFiles.rename(file, file(index));
     return synced - began;
   }
 
@@ -189,18 +188,6 @@ public final class SnapshotFiles implements SnapshotStore {
       }
     } catch (IOException | DirectoryIteratorException e) {
       throw new StorageException(folder, -1, "cannot remove installed snapshots", e);
-    }
-  }
-
-  private static void sync(Path file) throws IOException {
-    try (FileChannel channel = FileChannel.open(file, StandardOpenOption.WRITE)) {
-      channel.force(true);
-    }
-  }
-
-  private void syncFolder() throws IOException {
-    try (FileChannel channel = FileChannel.open(folder, StandardOpenOption.READ)) {
-      channel.force(true);
     }
   }
 

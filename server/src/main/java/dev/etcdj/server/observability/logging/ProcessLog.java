@@ -11,14 +11,12 @@ import ch.qos.logback.core.encoder.EncoderBase;
 import ch.qos.logback.core.rolling.RollingFileAppender;
 import ch.qos.logback.core.status.NopStatusListener;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import dev.etcdj.proto.files.FileErrors;
 import dev.etcdj.server.config.ConfigException;
 import dev.etcdj.server.config.LogConfig;
 import java.io.IOException;
-import java.nio.file.AccessDeniedException;
 import java.nio.file.AccessMode;
-import java.nio.file.FileSystemException;
 import java.nio.file.Files;
-import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.time.InstantSource;
@@ -94,17 +92,8 @@ public final class ProcessLog {
     } catch (IOException e) {
       throw new ConfigException(
           ConfigException.Kind.CHECK,
-          "open sink \"%s\": open %s: %s".formatted(file, file, reason(e)));
+          "open sink \"%s\": open %s: %s".formatted(file, file, FileErrors.reason(e)));
     }
-  }
-
-  private static String reason(IOException e) {
-    return switch (e) {
-      case NoSuchFileException _ -> "no such file or directory";
-      case AccessDeniedException _ -> "permission denied";
-      case FileSystemException failed -> String.valueOf(failed.getReason());
-      default -> String.valueOf(e.getMessage());
-    };
   }
 
   static void apply(LoggerContext context, LogConfig settings) {

@@ -1,15 +1,13 @@
 package dev.etcdj.server.transport.tls;
 
+import dev.etcdj.proto.files.DurableFiles;
 import java.io.IOException;
 import java.io.StringWriter;
 import java.math.BigInteger;
 import java.net.InetAddress;
-import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
-import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.security.GeneralSecurityException;
 import java.security.KeyPair;
@@ -74,7 +72,7 @@ public final class SelfSigned {
       for (Path made = absolute; !made.equals(existing); ) {
         made = Objects.requireNonNull(made.getParent());
         if (Files.isReadable(made)) {
-          sync(made);
+          DurableFiles.syncDirectory(made);
         }
       }
     } catch (GeneralSecurityException | OperatorCreationException e) {
@@ -144,14 +142,6 @@ public final class SelfSigned {
             ".pem",
             PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
     Files.write(unfinished, text.getBytes(StandardCharsets.US_ASCII));
-    sync(unfinished);
-    Files.move(unfinished, file, StandardCopyOption.ATOMIC_MOVE);
-    sync(Objects.requireNonNull(unfinished.getParent()));
-  }
-
-  private static void sync(Path fileOrDirectory) throws IOException {
-    try (FileChannel channel = FileChannel.open(fileOrDirectory, StandardOpenOption.READ)) {
-      channel.force(true);
-    }
+    DurableFiles.replace(unfinished, file);
   }
 }

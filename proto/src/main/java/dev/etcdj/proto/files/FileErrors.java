@@ -1,4 +1,4 @@
-package dev.etcdj.server.durable;
+package dev.etcdj.proto.files;
 
 import com.google.common.base.Throwables;
 import java.io.IOException;
@@ -14,8 +14,8 @@ import java.util.Locale;
 import java.util.Objects;
 import java.util.regex.Pattern;
 
-/// Completes the error with which a program exits. The JDK omits the system's reason for the most
-/// common errors, and in a container the user is often not the one that the operator expects.
+/// Words the errors of files. The JDK omits the system's reason for the most common errors, and in
+/// a container the user is often not the one that the operator expects.
 public final class FileErrors {
   /// The system's reasons, for errors that carry them only as text.
   private static final Pattern REASON =
@@ -23,6 +23,8 @@ public final class FileErrors {
           "(?i)permission denied|not permitted|read-only file system|no such file|file exists"
               + "|(is|not) a directory|directory not empty|no space left|disk quota exceeded"
               + "|input/output error|too many (open files|levels)|file (name too long|too large)");
+
+  private static final String RUNNING_AS = "running as user ";
 
   private FileErrors() {}
 
@@ -39,19 +41,38 @@ public final class FileErrors {
     boolean isAboutFile =
         root instanceof FileSystemException
             || (REASON.matcher(text).find() && !text.contains("etcdserver: "));
-    return isAboutFile && !text.contains("running as user ")
-        ? text + " (running as user " + user() + ")"
-        : text;
+    return isAboutFile && !text.contains(RUNNING_AS) ? withUser(text) : text;
   }
 
-  private static String reason(FileSystemException failure) {
+  /// Go's message for a file that cannot be read, such as `open FILE: permission denied`.
+  public static String unreadable(Object file, IOException failure) {
+    return (failure instanceof FileSystemException ? "open " : "read ")
+        + file
+        + ": "
+        + reason(failure);
+  }
+
+  /// Adds this process's user to an error that has the path and the reason.
+  public static String withUser(String error) {
+    return error + " (" + RUNNING_AS + user() + ")";
+  }
+
+  /// Adds the path and this process's user to an error that has only the reason.
+  public static String withUser(String error, String path) {
+    return error + " (file " + path + ", " + RUNNING_AS + user() + ")";
+  }
+
+  /// The system's reason in Go's words, without the path.
+  public static String reason(IOException failure) {
     return switch (failure) {
-      case AccessDeniedException _ -> "permission denied";
-      case NoSuchFileException _ -> "no such file or directory";
-      case NotDirectoryException _ -> "not a directory";
-      case FileAlreadyExistsException _ -> "file exists";
-      case DirectoryNotEmptyException _ -> "directory not empty";
-      default -> Objects.requireNonNullElse(failure.getReason(), "").toLowerCase(Locale.ROOT);
+      case AccessDeniedException ignored -> "permission denied";
+      case NoSuchFileException ignored -> "no such file or directory";
+      case NotDirectoryException ignored -> "not a directory";
+      case FileAlreadyExistsException ignored -> "file exists";
+      case DirectoryNotEmptyException ignored -> "directory not empty";
+      case FileSystemException other ->
+          Objects.requireNonNullElse(other.getReason(), "").toLowerCase(Locale.ROOT);
+      default -> String.valueOf(failure.getMessage());
     };
   }
 
@@ -59,7 +80,7 @@ public final class FileErrors {
   private static Object user() {
     try {
       return Files.getAttribute(Path.of("/proc/self"), "unix:uid");
-    } catch (IOException _) {
+    } catch (IOException ignored) {
       return System.getProperty("user.name", "?");
     }
   }
