@@ -1,10 +1,9 @@
 package dev.etcdj.server.main;
 
-import static java.lang.foreign.ValueLayout.JAVA_INT;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
+import dev.etcdj.wal.io.Libc;
 import java.io.IOException;
-import java.lang.foreign.FunctionDescriptor;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -46,9 +45,8 @@ final class CompilerPriority {
       if (stat.contains("(C2 Compiler")) {
         String[] fields = stat.substring(stat.lastIndexOf(')') + 2).split(" ", -1);
         var _ =
-            Libc.call(
+            Libc.require(
                 "setpriority",
-                FunctionDescriptor.of(JAVA_INT, JAVA_INT, JAVA_INT, JAVA_INT),
                 PRIO_PROCESS,
                 Integer.parseInt(thread.getFileName().toString()),
                 Integer.parseInt(fields[NICE_FIELD]) + increment);

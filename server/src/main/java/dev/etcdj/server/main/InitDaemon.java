@@ -1,14 +1,11 @@
 package dev.etcdj.server.main;
 
-import static java.lang.foreign.ValueLayout.ADDRESS;
 import static java.lang.foreign.ValueLayout.JAVA_BYTE;
-import static java.lang.foreign.ValueLayout.JAVA_INT;
-import static java.lang.foreign.ValueLayout.JAVA_LONG;
 import static java.lang.foreign.ValueLayout.JAVA_SHORT;
 
+import dev.etcdj.wal.io.Libc;
 import java.io.IOException;
 import java.lang.foreign.Arena;
-import java.lang.foreign.FunctionDescriptor;
 import java.lang.foreign.MemorySegment;
 import java.nio.charset.StandardCharsets;
 import org.slf4j.Logger;
@@ -54,26 +51,17 @@ final class InitDaemon {
     if (path.length > MAX_PATH_BYTES) {
       throw new IOException("the name is longer than " + MAX_PATH_BYTES + " bytes");
     }
-    FunctionDescriptor threeInts = FunctionDescriptor.of(JAVA_INT, JAVA_INT, JAVA_INT, JAVA_INT);
-    int descriptor = (int) Libc.call("socket", threeInts, (int) AF_UNIX, SOCK_DGRAM, 0);
+    int descriptor = Libc.require("socket", (int) AF_UNIX, SOCK_DGRAM, 0);
     try (Arena arena = Arena.ofConfined()) {
       // The length is exact, because trailing zeros would be part of an abstract name.
       MemorySegment address = arena.allocate(Short.BYTES + path.length, Short.BYTES);
       address.set(JAVA_SHORT, 0, AF_UNIX);
       MemorySegment.copy(path, 0, address, JAVA_BYTE, Short.BYTES, path.length);
       MemorySegment data = arena.allocateFrom(JAVA_BYTE, message.getBytes(StandardCharsets.UTF_8));
-      Libc.call(
-          "sendto",
-          FunctionDescriptor.of(
-              JAVA_LONG, JAVA_INT, ADDRESS, JAVA_LONG, JAVA_INT, ADDRESS, JAVA_INT),
-          descriptor,
-          data,
-          data.byteSize(),
-          0,
-          address,
-          (int) address.byteSize());
+      Libc.require(
+          "sendto", descriptor, data, data.byteSize(), 0, address, (int) address.byteSize());
     } finally {
-      Libc.call("close", FunctionDescriptor.of(JAVA_INT, JAVA_INT), descriptor);
+      Libc.require("close", descriptor);
     }
   }
 }

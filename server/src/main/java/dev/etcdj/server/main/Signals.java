@@ -1,12 +1,9 @@
 package dev.etcdj.server.main;
 
-import static java.lang.foreign.ValueLayout.JAVA_INT;
-import static java.lang.foreign.ValueLayout.JAVA_LONG;
-
 import dev.etcdj.server.observability.logging.ExitLog;
 import dev.etcdj.server.observability.logging.ProcessLog;
+import dev.etcdj.wal.io.Libc;
 import java.io.IOException;
-import java.lang.foreign.FunctionDescriptor;
 import java.lang.reflect.Proxy;
 import java.time.Duration;
 import java.util.Map;
@@ -46,8 +43,8 @@ final class Signals {
     try {
       if (status > KILLED) {
         int number = status - KILLED;
-        Libc.call("signal", FunctionDescriptor.of(JAVA_LONG, JAVA_INT, JAVA_LONG), number, SIG_DFL);
-        Libc.call("raise", FunctionDescriptor.of(JAVA_INT, JAVA_INT), number);
+        Libc.require("signal", number, SIG_DFL);
+        Libc.require("raise", number);
       }
     } catch (IOException e) {
       // The exit code below names the signal, too.
