@@ -30,6 +30,7 @@ import dev.etcdj.etcdctl.command.WatchCommand;
 import dev.etcdj.etcdctl.console.Failure;
 import dev.etcdj.etcdctl.doctor.DoctorCommand;
 import dev.etcdj.etcdctl.du.DuCommand;
+import dev.etcdj.etcdctl.flags.CommandTable;
 import dev.etcdj.etcdctl.flags.CommandWords;
 import dev.etcdj.etcdctl.flags.Flag;
 import dev.etcdj.etcdctl.flags.GlobalFlags;
@@ -39,6 +40,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.SequencedMap;
 import java.util.Set;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -51,7 +53,7 @@ final class CommandTree {
   static final Set<String> OWN = Set.of("doctor", "du", "slow", "top", "ui");
 
   /// By name, in the order of help texts.
-  private static final Map<String, Supplier<CtlCommand>> ALL = new LinkedHashMap<>();
+  private static final SequencedMap<String, Supplier<CtlCommand>> ALL = new LinkedHashMap<>();
 
   static {
     ALL.put("alarm disarm", AlarmCommands::disarm);
@@ -62,47 +64,47 @@ final class CommandTree {
     ALL.put("backup claim", BackupCommands::claim);
     ALL.put("backup snapshot", BackupCommands::snapshot);
     ALL.put("backup status", BackupCommands::status);
-    ALL.put("compaction", CompactionCommand::new);
+    ALL.put("compaction", CompactionCommand::command);
     ALL.put("check datascale", CheckCommands::datascale);
     ALL.put("check perf", CheckCommands::perf);
-    ALL.put("completion", CompletionCommand::new);
-    ALL.put("defrag", DefragCommand::new);
-    ALL.put("del", DelCommand::new);
-    ALL.put("doctor", DoctorCommand::new);
+    ALL.put("completion", CompletionCommand::command);
+    ALL.put("defrag", DefragCommand::command);
+    ALL.put("del", DelCommand::command);
+    ALL.put("doctor", DoctorCommand::command);
     ALL.put("downgrade cancel", DowngradeCommands::cancel);
     ALL.put("downgrade enable", DowngradeCommands::enable);
     ALL.put("downgrade validate", DowngradeCommands::validate);
-    ALL.put("du", DuCommand::new);
-    ALL.put("elect", ElectCommand::new);
-    ALL.put("endpoint hashkv", EndpointHashKvCommand::new);
-    ALL.put("endpoint health", EndpointHealthCommand::new);
-    ALL.put("endpoint status", EndpointStatusCommand::new);
-    ALL.put("get", GetCommand::new);
+    ALL.put("du", DuCommand::command);
+    ALL.put("elect", ElectCommand::command);
+    ALL.put("endpoint hashkv", EndpointHashKvCommand::command);
+    ALL.put("endpoint health", EndpointHealthCommand::command);
+    ALL.put("endpoint status", EndpointStatusCommand::command);
+    ALL.put("get", GetCommand::command);
     ALL.put("lease grant", LeaseCommands::grant);
     ALL.put("lease keep-alive", LeaseCommands::keepAlive);
     ALL.put("lease list", LeaseCommands::list);
     ALL.put("lease revoke", LeaseCommands::revoke);
     ALL.put("lease timetolive", LeaseCommands::timeToLive);
-    ALL.put("lock", LockCommand::new);
-    ALL.put("make-mirror", MakeMirrorCommand::new);
+    ALL.put("lock", LockCommand::command);
+    ALL.put("make-mirror", MakeMirrorCommand::command);
     ALL.put("member add", MemberCommands::add);
     ALL.put("member list", MemberCommands::list);
     ALL.put("member promote", MemberCommands::promote);
     ALL.put("member remove", MemberCommands::remove);
     ALL.put("member update", MemberCommands::update);
-    ALL.put("move-leader", MoveLeaderCommand::new);
-    ALL.put("put", PutCommand::new);
+    ALL.put("move-leader", MoveLeaderCommand::command);
+    ALL.put("put", PutCommand::command);
     ALL.put("role add", RoleCommands::add);
     ALL.put("role delete", RoleCommands::delete);
     ALL.put("role get", RoleCommands::get);
     ALL.put("role grant-permission", RoleCommands::grantPermission);
     ALL.put("role list", RoleCommands::list);
     ALL.put("role revoke-permission", RoleCommands::revokePermission);
-    ALL.put("slow", SlowCommand::new);
-    ALL.put("snapshot save", SnapshotSaveCommand::new);
-    ALL.put("top", TopCommand::new);
-    ALL.put("txn", TxnCommand::new);
-    ALL.put("ui", UiCommand::new);
+    ALL.put("slow", SlowCommand::command);
+    ALL.put("snapshot save", SnapshotSaveCommand::command);
+    ALL.put("top", TopCommand::command);
+    ALL.put("txn", TxnCommand::command);
+    ALL.put("ui", UiCommand::command);
     ALL.put("user add", UserCommands::add);
     ALL.put("user delete", UserCommands::delete);
     ALL.put("user get", UserCommands::get);
@@ -110,18 +112,14 @@ final class CommandTree {
     ALL.put("user list", UserCommands::list);
     ALL.put("user passwd", UserCommands::passwd);
     ALL.put("user revoke-role", UserCommands::revokeRole);
-    ALL.put("version", VersionCommand::new);
-    ALL.put("watch", WatchCommand::new);
+    ALL.put("version", VersionCommand::command);
+    ALL.put("watch", WatchCommand::command);
   }
 
   /// Not a command: lists the flags of all of them.
   static final String OPTIONS = "options";
 
   private static final String HELP = "help";
-
-  /// The flags that every command and group takes.
-  static final List<Flag> COMMON_FLAGS =
-      Stream.concat(GlobalFlags.ALL.stream(), Stream.of(Flag.helpFor(""))).toList();
 
   /// A group of commands, such as `lease`, with what its help says.
   private static final Map<String, String> GROUPS =
@@ -138,6 +136,17 @@ final class CommandTree {
           Map.entry("snapshot", "Manages etcd node snapshots"),
           Map.entry("user", "User related commands"));
 
+  static final CommandTable<CtlCommand> TABLE =
+      new CommandTable<>("etcdctl", GlobalFlags.ALL, GROUPS, ALL);
+
+  static final CommandWords WORDS =
+      new CommandWords(
+          Stream.concat(ALL.keySet().stream(), Stream.of(HELP, OPTIONS)).toList(),
+          OWN,
+          Stream.concat(GlobalFlags.ALL.stream(), Stream.of(Flag.helpFor(""))).toList(),
+          CommandTree::ownFlags,
+          MovedCommands::offlineTool);
+
   private CommandTree() {}
 
   /// What a command line calls.
@@ -147,61 +156,32 @@ final class CommandTree {
   /// @param rest the arguments without the name
   record Call(String words, @Nullable CtlCommand command, List<String> rest) {}
 
-  /// Names of all commands, in order.
-  static List<String> names() {
-    return List.copyOf(ALL.keySet());
-  }
-
-  /// What the help of a group says, by group.
-  static Map<String, String> groups() {
-    return GROUPS;
-  }
-
-  /// The first line of a command's description.
-  static String summary(String name) {
-    return command(name).description().lines().findFirst().orElse("");
-  }
-
-  /// The command with this full name.
-  static CtlCommand command(String name) {
-    Supplier<CtlCommand> made = ALL.get(name);
-    if (made == null) {
-      throw new IllegalArgumentException(name);
-    }
-    return made.get();
-  }
-
   /// Finds the command in `args`.
   ///
   /// @throws Failure when there is no such command
   static Call find(List<String> args) {
     List<String> rest = new ArrayList<>(args);
-    List<String> names = new ArrayList<>(ALL.keySet());
-    names.addAll(List.of(HELP, OPTIONS));
-    CommandWords words =
-        new CommandWords(
-            names, OWN, COMMON_FLAGS, CommandTree::ownFlags, MovedCommands::offlineTool);
-    String name = words.take(rest);
+    String name = WORDS.take(rest);
     if (name.equals(HELP)) {
       rest.addFirst("--help");
       return find(rest);
     }
-    int at = name.isEmpty() || GROUPS.containsKey(name) ? words.nextWord(name, rest) : -1;
+    int at = name.isEmpty() || GROUPS.containsKey(name) ? WORDS.nextWord(name, rest) : -1;
     MovedCommands.refuse(at < 0 ? name : (name + " " + rest.get(at)).strip(), rest);
     if (at >= 0) {
       throw new Failure(
           Failure.ERROR,
           "%s\nRun '%s --help' for usage."
-              .formatted(words.unknown(Help.program(), name, rest.get(at)), Help.path(name)));
+              .formatted(WORDS.unknown(TABLE.program(), name, rest.get(at)), TABLE.path(name)));
     }
-    return new Call(name, ALL.containsKey(name) ? command(name) : null, rest);
+    return new Call(name, TABLE.command(name), rest);
   }
 
   /// The flags of a command or group, without the common ones.
-  static List<Flag> ownFlags(String name) {
+  private static List<Flag> ownFlags(String name) {
     if (name.equals("endpoint")) {
       return List.of(Flag.bool("cluster", ""));
     }
-    return ALL.containsKey(name) ? command(name).flags() : List.of();
+    return TABLE.ownFlags(name);
   }
 }

@@ -8,11 +8,8 @@ import dev.etcdj.etcdctl.console.Failure;
 import dev.etcdj.etcdctl.console.ProcessInput;
 import dev.etcdj.etcdctl.console.StandardStream;
 import dev.etcdj.etcdctl.flags.Arguments;
-import dev.etcdj.etcdctl.flags.Flag;
-import dev.etcdj.etcdctl.flags.FlagParser;
 import dev.etcdj.proto.host.ProgramName;
 import java.io.FileDescriptor;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -87,11 +84,13 @@ public final class Etcdctl {
     try {
       CommandTree.Call call = CommandTree.find(args);
       CtlCommand command = call.command();
-      int exit = command == null ? help(call, console) : run(command, call.rest(), console);
-      if (exit == 0) {
-        console.requireWritten();
+      if (command == null) {
+        help(call, console);
+      } else {
+        run(command, call.rest(), console);
       }
-      return exit;
+      console.requireWritten();
+      return 0;
     } catch (Failure failure) {
       if (!failure.text().isEmpty()) {
         console.errorLine("Error: " + failure.text());
@@ -107,44 +106,40 @@ public final class Etcdctl {
 
   /// Returns the full names of all commands.
   public static List<String> commands() {
-    return CommandTree.names();
+    return CommandTree.TABLE.names();
   }
 
   /// Prints a group's help. Unless the line asks for that, it fails: a script must not go on.
-  private static int help(CommandTree.Call call, Console console) {
-    List<Flag> flags = new ArrayList<>(CommandTree.ownFlags(call.words()));
-    flags.addAll(CommandTree.COMMON_FLAGS);
-    Arguments arguments = new FlagParser(flags).parse(call.rest());
+  private static void help(CommandTree.Call call, Console console) {
+    Arguments arguments = CommandTree.WORDS.parse(call.words(), call.rest());
     if (call.words().equals(CommandTree.OPTIONS)) {
       Help.options(console);
-      return 0;
+      return;
     }
     Help.print(call, console);
     if (!arguments.is("help")) {
       throw new Failure(Failure.ERROR, "no command was given");
     }
-    return 0;
   }
 
-  private static int run(CtlCommand command, List<String> args, Console console) {
+  private static void run(CtlCommand command, List<String> args, Console console) {
     List<String> own = args;
     List<String> executed = List.of();
     int dashes = args.indexOf("--");
-    if (command.runsProgram() && dashes >= 0) {
+    // Behind `--`, only `watch` has a program to run.
+    if (command.name().equals("watch") && dashes >= 0) {
       own = args.subList(0, dashes);
       executed = args.subList(dashes + 1, args.size());
     }
-    List<Flag> flags = new ArrayList<>(command.flags());
-    flags.addAll(CommandTree.COMMON_FLAGS);
-    Arguments arguments = new FlagParser(flags).parse(own);
+    Arguments arguments = CommandTree.WORDS.parse(command.name(), own);
     if (arguments.is("help")) {
       Help.print(command, console);
-      return 0;
+      return;
     }
     arguments = arguments.with(arguments.positional(), List.copyOf(executed));
     try (Session session = new Session(console, arguments)) {
       try {
-        return command.run(arguments, session);
+        command.action().run(arguments, session);
       } catch (Failure failure) {
         throw session.explained(failure);
       }

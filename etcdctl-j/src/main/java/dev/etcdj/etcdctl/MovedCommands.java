@@ -1,5 +1,7 @@
 package dev.etcdj.etcdctl;
 
+import static dev.etcdj.etcdctl.CommandTree.TABLE;
+
 import dev.etcdj.etcdctl.console.Failure;
 import dev.etcdj.etcdctl.flags.CommandSet;
 import java.util.ArrayList;
@@ -36,7 +38,7 @@ final class MovedCommands {
     } else if (words.equals("defrag") && namesDataDir(rest)) {
       throw moved("defrag --data-dir", etcdutl() + " defrag --data-dir");
     } else if (words.equals("backup") && namesDataDir(rest)) {
-      throw moved("backup --data-dir", Help.program() + " snapshot save");
+      throw moved("backup --data-dir", TABLE.program() + " snapshot save");
     }
   }
 
@@ -45,11 +47,11 @@ final class MovedCommands {
   }
 
   private static String etcdutl() {
-    return Help.program().equals("etcdctl") ? "etcdutl" : "etcdutl-j";
+    return TABLE.program().equals("etcdctl") ? "etcdutl" : "etcdutl-j";
   }
 
   private static Failure moved(String old, String successor) {
     return new Failure(
-        Failure.ERROR, "%s has no \"%s\": use \"%s\"".formatted(Help.program(), old, successor));
+        Failure.ERROR, "%s has no \"%s\": use \"%s\"".formatted(TABLE.program(), old, successor));
   }
 }

@@ -40,7 +40,8 @@ class CompletionCommandTest {
     "etcdctl compl, completion",
     "etcdctl-j role grant, grant-permission",
     "etcdctl lease grant --endp, --endpoints",
-    "etcdctl get --count, --count-only"
+    "etcdctl get --count, --count-only",
+    "etcdctl completion fi, fish"
   })
   void bashCompletes(String typed, String completed) throws IOException {
     Path file = Files.writeString(folder.resolve("script"), script("bash"));
@@ -108,7 +109,7 @@ class CompletionCommandTest {
   @Test
   void powerShellHasEveryCommand() {
     String script = script("powershell");
-    for (String name : CommandTree.names()) {
+    for (String name : Etcdctl.commands()) {
       String row = ("\n" + (name.contains(" ") ? "" : " ") + name + " ").replace(' ', '\t');
       assertTrue(script.contains(row + "command\t"), name);
     }
@@ -117,7 +118,7 @@ class CompletionCommandTest {
   @Test
   void fishHasEveryCommand() {
     String script = script("fish");
-    for (String name : CommandTree.names()) {
+    for (String name : Etcdctl.commands()) {
       String word = name.substring(name.lastIndexOf(' ') + 1);
       assertTrue(script.contains(" -a " + word + " "), name);
     }

@@ -14,7 +14,7 @@ public final class AlarmCommands {
 
   /// `alarm disarm`. It tells which alarms it has ended.
   public static CtlCommand disarm() {
-    return new SmallCommand(
+    return new CtlCommand(
         "alarm disarm",
         "",
         "Disarms all alarms",
@@ -36,7 +36,7 @@ public final class AlarmCommands {
 
   /// `alarm list`.
   public static CtlCommand list() {
-    return new SmallCommand(
+    return new CtlCommand(
         "alarm list",
         "",
         "Lists all alarms",

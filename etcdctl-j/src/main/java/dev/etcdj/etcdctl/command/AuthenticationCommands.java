@@ -13,7 +13,7 @@ public final class AuthenticationCommands {
 
   /// `auth disable`.
   public static CtlCommand disable() {
-    return new SmallCommand(
+    return new CtlCommand(
         "auth disable",
         "",
         "Disables authentication",
@@ -26,7 +26,7 @@ public final class AuthenticationCommands {
 
   /// `auth enable`. The role `root` is made and given to the user `root` when it is missing.
   public static CtlCommand enable() {
-    return new SmallCommand(
+    return new CtlCommand(
         "auth enable",
         "",
         "Enables authentication",
@@ -49,7 +49,7 @@ public final class AuthenticationCommands {
 
   /// `auth status`.
   public static CtlCommand status() {
-    return new SmallCommand(
+    return new CtlCommand(
         "auth status",
         "",
         "Returns authentication status",

@@ -21,7 +21,7 @@ public final class BackupCommands {
 
   /// `backup status`.
   public static CtlCommand status() {
-    return new SmallCommand(
+    return new CtlCommand(
         "backup status",
         "",
         "Prints whether the continuous backup can be restored, and exits with 1 unless every"
@@ -75,7 +75,7 @@ public final class BackupCommands {
       String name,
       String description,
       BiFunction<Maintenance, String, CompletableFuture<BackupStatusResponse>> request) {
-    return new SmallCommand(
+    return new CtlCommand(
         name,
         "",
         description,

@@ -32,7 +32,7 @@ public final class CheckCommands {
 
   /// `check perf`.
   public static CtlCommand perf() {
-    return new SmallCommand(
+    return new CtlCommand(
         "check perf",
         "[options]",
         "Check the performance of the etcd cluster",
@@ -116,7 +116,7 @@ public final class CheckCommands {
 
   /// `check datascale`. It reads the memory of the first endpoint's process from its metrics.
   public static CtlCommand datascale() {
-    return new SmallCommand(
+    return new CtlCommand(
         "check datascale",
         "[options]",
         "Check the memory usage of holding data for different workloads on a given server"

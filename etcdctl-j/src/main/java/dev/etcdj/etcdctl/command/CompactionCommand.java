@@ -7,31 +7,22 @@ import dev.etcdj.etcdctl.text.GoText;
 import java.util.List;
 
 /// `compaction`: gives up old history. It prints the same line in every format.
-public final class CompactionCommand implements CtlCommand {
-  @Override
-  public String name() {
-    return "compaction";
+public final class CompactionCommand {
+  private CompactionCommand() {}
+
+  public static CtlCommand command() {
+    return new CtlCommand(
+        "compaction",
+        "[options] <revision>",
+        "Compacts the event history in etcd",
+        List.of(
+            Flag.bool(
+                "physical",
+                "'true' to wait for compaction to physically remove all old revisions")),
+        CompactionCommand::run);
   }
 
-  @Override
-  public String synopsis() {
-    return "[options] <revision>";
-  }
-
-  @Override
-  public String description() {
-    return "Compacts the event history in etcd";
-  }
-
-  @Override
-  public List<Flag> flags() {
-    return List.of(
-        Flag.bool(
-            "physical", "'true' to wait for compaction to physically remove all old revisions"));
-  }
-
-  @Override
-  public int run(Arguments arguments, Session session) {
+  private static void run(Arguments arguments, Session session) {
     if (arguments.size() != 1) {
       throw new Failure(Failure.BAD_ARGS, "compaction command needs 1 argument");
     }
@@ -43,6 +34,5 @@ public final class CompactionCommand implements CtlCommand {
     }
     session.await(session.client().kv().compact(revision, arguments.is("physical")));
     session.console().line("compacted revision " + revision);
-    return 0;
   }
 }

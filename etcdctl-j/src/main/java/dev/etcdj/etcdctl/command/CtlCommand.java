@@ -1,33 +1,23 @@
 package dev.etcdj.etcdctl.command;
 
 import dev.etcdj.etcdctl.flags.Arguments;
+import dev.etcdj.etcdctl.flags.CommandInfo;
 import dev.etcdj.etcdctl.flags.Flag;
 import java.util.List;
 
-/// One command.
-public interface CtlCommand {
-  /// Words that call it, such as `lease grant`.
-  String name();
+/// A command of etcdctl-j. [CommandInfo] describes its texts.
+public record CtlCommand(
+    String name, String synopsis, String description, List<Flag> flags, Action action)
+    implements CommandInfo {
 
-  /// Its arguments in a usage line, such as `[options] <key> [range_end]`; may be empty.
-  String synopsis();
-
-  /// What it does: the first line stands in lists of commands.
-  String description();
-
-  /// Flags of its own.
-  default List<Flag> flags() {
-    return List.of();
+  /// The work of a command.
+  public interface Action {
+    /// @throws dev.etcdj.etcdctl.console.Failure to exit with another status than 0
+    void run(Arguments arguments, Session session);
   }
 
-  /// Whether arguments behind `--` are a program to run and its arguments.
-  default boolean runsProgram() {
-    return false;
+  /// One without flags of its own.
+  public CtlCommand(String name, String synopsis, String description, Action action) {
+    this(name, synopsis, description, List.of(), action);
   }
-
-  /// Does it.
-  ///
-  /// @return the exit code
-  /// @throws dev.etcdj.etcdctl.console.Failure to end with an error line
-  int run(Arguments arguments, Session session);
 }

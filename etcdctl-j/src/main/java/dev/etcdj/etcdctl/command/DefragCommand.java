@@ -2,7 +2,6 @@ package dev.etcdj.etcdctl.command;
 
 import dev.etcdj.etcdctl.console.Failure;
 import dev.etcdj.etcdctl.flags.Arguments;
-import dev.etcdj.etcdctl.flags.Flag;
 import dev.etcdj.etcdctl.text.ErrorText;
 import dev.etcdj.etcdctl.text.GoDuration;
 import dev.etcdj.proto.status.EtcdException;
@@ -11,36 +10,26 @@ import java.util.List;
 
 /// `defrag`: frees space on the members' disks, one member after the other, since each is busy
 /// meanwhile.
-public final class DefragCommand implements CtlCommand {
-  @Override
-  public String name() {
-    return "defrag";
+public final class DefragCommand {
+  private DefragCommand() {}
+
+  public static CtlCommand command() {
+    return new CtlCommand(
+        "defrag",
+        "",
+        "Defragments the storage of the etcd members with given endpoints",
+        List.of(Endpoints.CLUSTER),
+        DefragCommand::run);
   }
 
-  @Override
-  public String synopsis() {
-    return "";
-  }
-
-  @Override
-  public String description() {
-    return "Defragments the storage of the etcd members with given endpoints";
-  }
-
-  @Override
-  public List<Flag> flags() {
-    return List.of(Endpoints.CLUSTER);
-  }
-
-  @Override
-  public int run(Arguments arguments, Session session) {
+  private static void run(Arguments arguments, Session session) {
     int exit = 0;
     for (String endpoint : Endpoints.of(arguments, session)) {
       if (!defragment(endpoint, session)) {
         exit = Failure.ERROR;
       }
     }
-    return exit;
+    Failure.exitUnlessZero(exit);
   }
 
   /// Defragments one member, and tells how it went.

@@ -14,41 +14,30 @@ import java.util.List;
 
 /// `del`: deletes a key or a range. A range given by its two ends is easily given by mistake, so
 /// it is announced and waits, unless `--range` says that it is meant.
-public final class DelCommand implements CtlCommand {
+public final class DelCommand {
   private static final Duration SECOND_THOUGHTS = Duration.ofSeconds(2);
 
-  @Override
-  public String name() {
-    return "del";
+  private DelCommand() {}
+
+  public static CtlCommand command() {
+    return new CtlCommand(
+        "del",
+        "[options] <key> [range_end]",
+        "Removes the specified key or range of keys [key, range_end)",
+        List.of(
+            Flag.bool(
+                "from-key",
+                "delete keys that are greater than or equal to the given key using byte compare"),
+            Flag.bool("prefix", "delete keys with matching prefix"),
+            Flag.bool("prev-kv", "return deleted key-value pairs"),
+            Flag.bool("range", "delete range of keys")),
+        DelCommand::run);
   }
 
-  @Override
-  public String synopsis() {
-    return "[options] <key> [range_end]";
-  }
-
-  @Override
-  public String description() {
-    return "Removes the specified key or range of keys [key, range_end)";
-  }
-
-  @Override
-  public List<Flag> flags() {
-    return List.of(
-        Flag.bool(
-            "from-key",
-            "delete keys that are greater than or equal to the given key using byte compare"),
-        Flag.bool("prefix", "delete keys with matching prefix"),
-        Flag.bool("prev-kv", "return deleted key-value pairs"),
-        Flag.bool("range", "delete range of keys"));
-  }
-
-  @Override
-  public int run(Arguments arguments, Session session) {
+  private static void run(Arguments arguments, Session session) {
     DeleteRequest request = request(arguments, session.console());
     var call = session.client().kv().delete(request);
     session.printer().operation(session.await(Answer.of(call)), Printer.View.PAIR);
-    return 0;
   }
 
   /// The request that the arguments stand for.

@@ -11,7 +11,7 @@ public final class DowngradeCommands {
 
   /// `downgrade cancel`.
   public static CtlCommand cancel() {
-    return new SmallCommand(
+    return new CtlCommand(
         "downgrade cancel",
         "",
         "Cancel the ongoing downgrade action to cluster",
@@ -21,7 +21,7 @@ public final class DowngradeCommands {
 
   /// `downgrade enable`.
   public static CtlCommand enable() {
-    return new SmallCommand(
+    return new CtlCommand(
         "downgrade enable",
         "<TARGET_VERSION>",
         "Start a downgrade action to cluster",
@@ -33,7 +33,7 @@ public final class DowngradeCommands {
 
   /// `downgrade validate`.
   public static CtlCommand validate() {
-    return new SmallCommand(
+    return new CtlCommand(
         "downgrade validate",
         "<TARGET_VERSION>",
         "Validate downgrade capability before starting downgrade",

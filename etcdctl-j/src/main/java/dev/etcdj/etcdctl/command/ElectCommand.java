@@ -18,31 +18,21 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 /// `elect`: leads until it is interrupted, or prints who leads.
-public final class ElectCommand implements CtlCommand {
+public final class ElectCommand {
   private static final long TTL_SECONDS = 60;
 
-  @Override
-  public String name() {
-    return "elect";
+  private ElectCommand() {}
+
+  public static CtlCommand command() {
+    return new CtlCommand(
+        "elect",
+        "<election-name> [proposal]",
+        "Observes and participates in leader election",
+        List.of(Flag.bool("listen", "observation mode").withLetter('l')),
+        ElectCommand::run);
   }
 
-  @Override
-  public String synopsis() {
-    return "<election-name> [proposal]";
-  }
-
-  @Override
-  public String description() {
-    return "Observes and participates in leader election";
-  }
-
-  @Override
-  public List<Flag> flags() {
-    return List.of(Flag.bool("listen", "observation mode").withLetter('l'));
-  }
-
-  @Override
-  public int run(Arguments arguments, Session session) {
+  private static void run(Arguments arguments, Session session) {
     if (arguments.size() != 1 && arguments.size() != 2) {
       throw new Failure(
           Failure.BAD_ARGS,
@@ -60,7 +50,6 @@ public final class ElectCommand implements CtlCommand {
     } else {
       campaign(arguments, interrupted, session);
     }
-    return 0;
   }
 
   private static void campaign(

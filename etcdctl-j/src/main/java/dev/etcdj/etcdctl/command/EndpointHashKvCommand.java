@@ -10,31 +10,21 @@ import java.util.ArrayList;
 import java.util.List;
 
 /// `endpoint hashkv`: a hash of each member's history, to compare.
-public final class EndpointHashKvCommand implements CtlCommand {
-  @Override
-  public String name() {
-    return "endpoint hashkv";
+public final class EndpointHashKvCommand {
+  private EndpointHashKvCommand() {}
+
+  public static CtlCommand command() {
+    return new CtlCommand(
+        "endpoint hashkv",
+        "",
+        "Prints the KV history hash for each endpoint in --endpoints",
+        List.of(
+            Endpoints.CLUSTER,
+            Flag.number("rev", "maximum revision to hash (default: latest revision)")),
+        EndpointHashKvCommand::run);
   }
 
-  @Override
-  public String synopsis() {
-    return "";
-  }
-
-  @Override
-  public String description() {
-    return "Prints the KV history hash for each endpoint in --endpoints";
-  }
-
-  @Override
-  public List<Flag> flags() {
-    return List.of(
-        Endpoints.CLUSTER,
-        Flag.number("rev", "maximum revision to hash (default: latest revision)"));
-  }
-
-  @Override
-  public int run(Arguments arguments, Session session) {
+  private static void run(Arguments arguments, Session session) {
     List<EndpointAnswer.HashKv> answers = new ArrayList<>();
     String lastError = "";
     for (String endpoint : Endpoints.of(arguments, session)) {
@@ -56,6 +46,5 @@ public final class EndpointHashKvCommand implements CtlCommand {
     if (!lastError.isEmpty()) {
       throw new Failure(Failure.ERROR, lastError);
     }
-    return 0;
   }
 }

@@ -5,7 +5,6 @@ import dev.etcdj.client.Client;
 import dev.etcdj.client.maintenance.Alarm;
 import dev.etcdj.etcdctl.console.Failure;
 import dev.etcdj.etcdctl.flags.Arguments;
-import dev.etcdj.etcdctl.flags.Flag;
 import dev.etcdj.etcdctl.output.EndpointAnswer.Health;
 import dev.etcdj.etcdctl.text.ErrorText;
 import dev.etcdj.proto.status.EtcdException;
@@ -19,31 +18,21 @@ import org.jspecify.annotations.Nullable;
 
 /// `endpoint health`: whether each endpoint can have a read agreed on, and has no alarm. All are
 /// asked at once and told in the order in which they answer.
-public final class EndpointHealthCommand implements CtlCommand {
+public final class EndpointHealthCommand {
   private static final ByteString KEY = ByteString.copyFromUtf8("health");
 
-  @Override
-  public String name() {
-    return "endpoint health";
+  private EndpointHealthCommand() {}
+
+  public static CtlCommand command() {
+    return new CtlCommand(
+        "endpoint health",
+        "",
+        "Checks the healthiness of endpoints specified in `--endpoints` flag",
+        List.of(Endpoints.CLUSTER),
+        EndpointHealthCommand::run);
   }
 
-  @Override
-  public String synopsis() {
-    return "";
-  }
-
-  @Override
-  public String description() {
-    return "Checks the healthiness of endpoints specified in `--endpoints` flag";
-  }
-
-  @Override
-  public List<Flag> flags() {
-    return List.of(Endpoints.CLUSTER);
-  }
-
-  @Override
-  public int run(Arguments arguments, Session session) {
+  private static void run(Arguments arguments, Session session) {
     List<String> endpoints = Endpoints.of(arguments, session);
     List<Health> answers = new ArrayList<>();
     List<Client> clients = new ArrayList<>();
@@ -70,7 +59,6 @@ public final class EndpointHealthCommand implements CtlCommand {
     if (!answers.stream().allMatch(Health::healthy)) {
       throw new Failure(Failure.ERROR, "unhealthy cluster");
     }
-    return 0;
   }
 
   private static CompletableFuture<Health> ask(String endpoint, Client client) {

@@ -2,7 +2,6 @@ package dev.etcdj.etcdctl.command;
 
 import dev.etcdj.etcdctl.console.Failure;
 import dev.etcdj.etcdctl.flags.Arguments;
-import dev.etcdj.etcdctl.flags.Flag;
 import dev.etcdj.etcdctl.output.EndpointAnswer;
 import dev.etcdj.etcdctl.text.ErrorText;
 import dev.etcdj.proto.status.EtcdException;
@@ -11,29 +10,19 @@ import java.util.List;
 
 /// `endpoint status`: how each member is doing. One that cannot be asked is told on standard error
 /// and makes the exit code 1.
-public final class EndpointStatusCommand implements CtlCommand {
-  @Override
-  public String name() {
-    return "endpoint status";
+public final class EndpointStatusCommand {
+  private EndpointStatusCommand() {}
+
+  public static CtlCommand command() {
+    return new CtlCommand(
+        "endpoint status",
+        "",
+        "Prints out the status of endpoints specified in `--endpoints` flag",
+        List.of(Endpoints.CLUSTER),
+        EndpointStatusCommand::run);
   }
 
-  @Override
-  public String synopsis() {
-    return "";
-  }
-
-  @Override
-  public String description() {
-    return "Prints out the status of endpoints specified in `--endpoints` flag";
-  }
-
-  @Override
-  public List<Flag> flags() {
-    return List.of(Endpoints.CLUSTER);
-  }
-
-  @Override
-  public int run(Arguments arguments, Session session) {
+  private static void run(Arguments arguments, Session session) {
     List<EndpointAnswer.Status> answers = new ArrayList<>();
     int exit = 0;
     for (String endpoint : Endpoints.of(arguments, session)) {
@@ -51,6 +40,6 @@ public final class EndpointStatusCommand implements CtlCommand {
       }
     }
     session.printer().status(answers);
-    return exit;
+    Failure.exitUnlessZero(exit);
   }
 }

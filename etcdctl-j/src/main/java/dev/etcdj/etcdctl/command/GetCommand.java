@@ -18,47 +18,38 @@ import java.util.List;
 import java.util.Locale;
 
 /// `get`: reads a key or a range.
-public final class GetCommand implements CtlCommand {
-  @Override
-  public String name() {
-    return "get";
+public final class GetCommand {
+  private GetCommand() {}
+
+  public static CtlCommand command() {
+    return new CtlCommand(
+        "get",
+        "[options] <key> [range_end]",
+        "Gets the key or a range of keys",
+        List.of(
+            Flag.text("consistency", "l", "Linearizable(l) or Serializable(s)"),
+            Flag.bool("count-only", "Get only the count"),
+            DecodedPrinter.FLAG,
+            Flag.bool(
+                "from-key",
+                "Get keys that are greater than or equal to the given key using byte compare"),
+            Flag.bool("keys-only", "Get only the keys"),
+            Flag.number("limit", "Maximum number of results"),
+            Flag.number("max-create-rev", "Maximum create revision"),
+            Flag.number("max-mod-rev", "Maximum modification revision"),
+            Flag.number("min-create-rev", "Minimum create revision"),
+            Flag.number("min-mod-rev", "Minimum modification revision"),
+            Flag.text("order", "", "Order of results; ASCEND or DESCEND (ASCEND by default)"),
+            Flag.bool("prefix", "Get keys with matching prefix"),
+            Flag.bool(
+                "print-value-only", "Only write values when using the \"simple\" output format"),
+            Flag.number("rev", "Specify the kv revision"),
+            Flag.text("sort-by", "", "Sort target; CREATE, KEY, MODIFY, VALUE, or VERSION"),
+            Flag.bool("stream", "Use the RangeStream RPC")),
+        GetCommand::run);
   }
 
-  @Override
-  public String synopsis() {
-    return "[options] <key> [range_end]";
-  }
-
-  @Override
-  public String description() {
-    return "Gets the key or a range of keys";
-  }
-
-  @Override
-  public List<Flag> flags() {
-    return List.of(
-        Flag.text("consistency", "l", "Linearizable(l) or Serializable(s)"),
-        Flag.bool("count-only", "Get only the count"),
-        DecodedPrinter.FLAG,
-        Flag.bool(
-            "from-key",
-            "Get keys that are greater than or equal to the given key using byte compare"),
-        Flag.bool("keys-only", "Get only the keys"),
-        Flag.number("limit", "Maximum number of results"),
-        Flag.number("max-create-rev", "Maximum create revision"),
-        Flag.number("max-mod-rev", "Maximum modification revision"),
-        Flag.number("min-create-rev", "Minimum create revision"),
-        Flag.number("min-mod-rev", "Minimum modification revision"),
-        Flag.text("order", "", "Order of results; ASCEND or DESCEND (ASCEND by default)"),
-        Flag.bool("prefix", "Get keys with matching prefix"),
-        Flag.bool("print-value-only", "Only write values when using the \"simple\" output format"),
-        Flag.number("rev", "Specify the kv revision"),
-        Flag.text("sort-by", "", "Sort target; CREATE, KEY, MODIFY, VALUE, or VERSION"),
-        Flag.bool("stream", "Use the RangeStream RPC"));
-  }
-
-  @Override
-  public int run(Arguments arguments, Session session) {
+  private static void run(Arguments arguments, Session session) {
     GetRequest request = request(arguments);
     boolean decodes = arguments.is("decode");
     if (decodes && request.content() != Content.PAIRS) {
@@ -82,7 +73,6 @@ public final class GetCommand implements CtlCommand {
       throw new Failure(Failure.BAD_ARGS, "print-value-only is only for `--write-out=simple`");
     }
     printer.operation(answer, valueOnly ? Printer.View.VALUE : Printer.View.PAIR);
-    return 0;
   }
 
   /// The request that the arguments stand for.

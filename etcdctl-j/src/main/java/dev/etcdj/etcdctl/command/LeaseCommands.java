@@ -24,7 +24,7 @@ public final class LeaseCommands {
 
   /// `lease grant`.
   public static CtlCommand grant() {
-    return new SmallCommand(
+    return new CtlCommand(
         "lease grant",
         "<ttl>",
         "Creates leases",
@@ -43,7 +43,7 @@ public final class LeaseCommands {
 
   /// `lease revoke`. It deletes the lease's keys.
   public static CtlCommand revoke() {
-    return new SmallCommand(
+    return new CtlCommand(
         "lease revoke",
         "<leaseID>",
         "Revokes leases",
@@ -55,7 +55,7 @@ public final class LeaseCommands {
 
   /// `lease list`.
   public static CtlCommand list() {
-    return new SmallCommand(
+    return new CtlCommand(
         "lease list",
         "",
         "List all active leases",
@@ -72,7 +72,7 @@ public final class LeaseCommands {
 
   /// `lease timetolive`.
   public static CtlCommand timeToLive() {
-    return new SmallCommand(
+    return new CtlCommand(
         "lease timetolive",
         "<leaseID> [options]",
         "Get lease information",
@@ -107,7 +107,7 @@ public final class LeaseCommands {
 
   /// `lease keep-alive`. It renews a lease until it is gone, or once.
   public static CtlCommand keepAlive() {
-    return new SmallCommand(
+    return new CtlCommand(
         "lease keep-alive",
         "[options] <leaseID>",
         "Keeps leases alive (renew)",

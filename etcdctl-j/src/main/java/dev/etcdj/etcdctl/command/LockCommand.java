@@ -16,29 +16,19 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 
 /// `lock`: has a lock while a program runs, or until it is interrupted.
-public final class LockCommand implements CtlCommand {
-  @Override
-  public String name() {
-    return "lock";
+public final class LockCommand {
+  private LockCommand() {}
+
+  public static CtlCommand command() {
+    return new CtlCommand(
+        "lock",
+        "<lockname> [exec-command arg1 arg2 ...]",
+        "Acquires a named lock",
+        List.of(new Flag("ttl", (char) 0, Flag.Kind.INT, "10", "timeout for session")),
+        LockCommand::run);
   }
 
-  @Override
-  public String synopsis() {
-    return "<lockname> [exec-command arg1 arg2 ...]";
-  }
-
-  @Override
-  public String description() {
-    return "Acquires a named lock";
-  }
-
-  @Override
-  public List<Flag> flags() {
-    return List.of(new Flag("ttl", (char) 0, Flag.Kind.INT, "10", "timeout for session"));
-  }
-
-  @Override
-  public int run(Arguments arguments, Session session) {
+  private static void run(Arguments arguments, Session session) {
     if (arguments.size() == 0) {
       throw new Failure(
           Failure.BAD_ARGS, "lock takes a lock name argument and an optional command to execute");
@@ -50,7 +40,8 @@ public final class LockCommand implements CtlCommand {
       Mutex mutex = new Mutex(lease, RawText.bytes(arguments.at(0)));
       Ownership lock = Turn.await(mutex.lock(), interrupted, session);
       if (!program.isEmpty()) {
-        return execute(program, lock);
+        execute(program, lock);
+        return;
       }
       Answer<GetResponse> held = session.await(Answer.of(session.client().kv().get(lock.key())));
       if (held.response().kvs().isEmpty()) {
@@ -58,13 +49,12 @@ public final class LockCommand implements CtlCommand {
       }
       session.printer().operation(held, Printer.View.PAIR);
       Turn.last(interrupted, lease, "session expired", session);
-      return 0;
     } finally {
       Turn.end(lease);
     }
   }
 
-  private static int execute(List<String> program, Ownership lock) {
+  private static void execute(List<String> program, Ownership lock) {
     ProcessBuilder builder =
         ChildProcess.builder(
             program,
@@ -79,7 +69,6 @@ public final class LockCommand implements CtlCommand {
       if (status != 0) {
         throw new Failure(status, "exit status " + status);
       }
-      return 0;
     } catch (IOException e) {
       throw new Failure(Failure.ERROR, ChildProcess.startError(program.getFirst(), e));
     } catch (InterruptedException e) {

@@ -12,70 +12,60 @@ import java.util.Map;
 
 /// `make-mirror`: copies keys to another cluster and goes on with every change, until it fails. It
 /// prints every 30 seconds how many keys it has sent.
-public final class MakeMirrorCommand implements CtlCommand {
+public final class MakeMirrorCommand {
   private static final Duration REPORT_INTERVAL = Duration.ofSeconds(30);
 
-  @Override
-  public String name() {
-    return "make-mirror";
+  private MakeMirrorCommand() {}
+
+  public static CtlCommand command() {
+    return new CtlCommand(
+        "make-mirror",
+        "[options] <destination>",
+        "Makes a mirror at the destination etcd cluster",
+        List.of(
+            Flag.text(
+                "dest-cacert",
+                "",
+                "Verify certificates of TLS enabled secure servers using this CA bundle"),
+            Flag.text(
+                "dest-cert",
+                "",
+                "Identify secure client using this TLS certificate file for the destination cluster"),
+            new Flag(
+                "dest-insecure-transport",
+                (char) 0,
+                Flag.Kind.BOOL,
+                "true",
+                "Disable transport security for client connections"),
+            Flag.text("dest-key", "", "Identify secure client using this TLS key file"),
+            Flag.text(
+                "dest-password",
+                "",
+                "Destination password for authentication (if this option is used, --user option"
+                    + " shouldn't include password)"),
+            Flag.text(
+                "dest-prefix",
+                "",
+                "destination prefix to mirror a prefix to a different prefix in the destination"
+                    + " cluster"),
+            Flag.text(
+                "dest-user",
+                "",
+                "Destination username[:password] for authentication (prompt if password is not"
+                    + " supplied)"),
+            new Flag(
+                "max-txn-ops",
+                (char) 0,
+                Flag.Kind.UINT,
+                "128",
+                "Maximum number of operations permitted in a transaction during syncing updates."),
+            Flag.bool("no-dest-prefix", "mirror key-values to the root of the destination cluster"),
+            Flag.text("prefix", "", "Key-value prefix to mirror"),
+            Flag.number("rev", "Specify the kv revision to start to mirror")),
+        MakeMirrorCommand::run);
   }
 
-  @Override
-  public String synopsis() {
-    return "[options] <destination>";
-  }
-
-  @Override
-  public String description() {
-    return "Makes a mirror at the destination etcd cluster";
-  }
-
-  @Override
-  public List<Flag> flags() {
-    return List.of(
-        Flag.text(
-            "dest-cacert",
-            "",
-            "Verify certificates of TLS enabled secure servers using this CA bundle"),
-        Flag.text(
-            "dest-cert",
-            "",
-            "Identify secure client using this TLS certificate file for the destination cluster"),
-        new Flag(
-            "dest-insecure-transport",
-            (char) 0,
-            Flag.Kind.BOOL,
-            "true",
-            "Disable transport security for client connections"),
-        Flag.text("dest-key", "", "Identify secure client using this TLS key file"),
-        Flag.text(
-            "dest-password",
-            "",
-            "Destination password for authentication (if this option is used, --user option"
-                + " shouldn't include password)"),
-        Flag.text(
-            "dest-prefix",
-            "",
-            "destination prefix to mirror a prefix to a different prefix in the destination"
-                + " cluster"),
-        Flag.text(
-            "dest-user",
-            "",
-            "Destination username[:password] for authentication (prompt if password is not"
-                + " supplied)"),
-        new Flag(
-            "max-txn-ops",
-            (char) 0,
-            Flag.Kind.UINT,
-            "128",
-            "Maximum number of operations permitted in a transaction during syncing updates."),
-        Flag.bool("no-dest-prefix", "mirror key-values to the root of the destination cluster"),
-        Flag.text("prefix", "", "Key-value prefix to mirror"),
-        Flag.number("rev", "Specify the kv revision to start to mirror"));
-  }
-
-  @Override
-  public int run(Arguments arguments, Session session) {
+  private static void run(Arguments arguments, Session session) {
     Parse.count(arguments, 1, "make-mirror takes one destination argument");
     String prefix = arguments.text("prefix");
     String destinationPrefix = arguments.text("dest-prefix");
@@ -101,7 +91,7 @@ public final class MakeMirrorCommand implements CtlCommand {
       Thread.ofVirtual().name("mirror-report").start(() -> report(mirror, session.console()));
       long revision = arguments.number("rev");
       mirror.follow(revision > 1 ? revision - 1 : mirror.copy(session), session);
-      return Failure.ERROR;
+      throw new Failure(Failure.ERROR, "");
     }
   }
 

@@ -25,7 +25,7 @@ public final class MemberCommands {
   /// `member add`. In the simple format it also prints the settings that the new member starts
   /// with.
   public static CtlCommand add() {
-    return new SmallCommand(
+    return new CtlCommand(
         "member add",
         "<memberName> [options]",
         "Adds a member into the cluster",
@@ -74,7 +74,7 @@ public final class MemberCommands {
 
   /// `member list`.
   public static CtlCommand list() {
-    return new SmallCommand(
+    return new CtlCommand(
         "member list",
         "",
         """
@@ -91,7 +91,7 @@ public final class MemberCommands {
 
   /// `member promote`.
   public static CtlCommand promote() {
-    return new SmallCommand(
+    return new CtlCommand(
         "member promote",
         "<memberID>",
         "Promotes a non-voting member in the cluster",
@@ -103,7 +103,7 @@ public final class MemberCommands {
 
   /// `member remove`.
   public static CtlCommand remove() {
-    return new SmallCommand(
+    return new CtlCommand(
         "member remove",
         "<memberID>",
         "Removes a member from the cluster",
@@ -115,7 +115,7 @@ public final class MemberCommands {
 
   /// `member update`.
   public static CtlCommand update() {
-    return new SmallCommand(
+    return new CtlCommand(
         "member update",
         "<memberID> [options]",
         "Updates a member in the cluster",

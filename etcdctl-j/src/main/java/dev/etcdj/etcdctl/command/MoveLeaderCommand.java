@@ -8,24 +8,18 @@ import dev.etcdj.etcdctl.text.GoText;
 
 /// `move-leader`: has the leader hand over. Only the leader takes the request, so it must be among
 /// the endpoints.
-public final class MoveLeaderCommand implements CtlCommand {
-  @Override
-  public String name() {
-    return "move-leader";
+public final class MoveLeaderCommand {
+  private MoveLeaderCommand() {}
+
+  public static CtlCommand command() {
+    return new CtlCommand(
+        "move-leader",
+        "<transferee-member-id>",
+        "Transfers leadership to another etcd cluster member.",
+        MoveLeaderCommand::run);
   }
 
-  @Override
-  public String synopsis() {
-    return "<transferee-member-id>";
-  }
-
-  @Override
-  public String description() {
-    return "Transfers leadership to another etcd cluster member.";
-  }
-
-  @Override
-  public int run(Arguments arguments, Session session) {
+  private static void run(Arguments arguments, Session session) {
     Parse.count(arguments, 1, "move-leader command needs 1 argument");
     long target;
     try {
@@ -43,7 +37,7 @@ public final class MoveLeaderCommand implements CtlCommand {
                 + Long.toHexString(status.leader())
                 + " to "
                 + Long.toHexString(target));
-        return 0;
+        return;
       }
     }
     throw new Failure(

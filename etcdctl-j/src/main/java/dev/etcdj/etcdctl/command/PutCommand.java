@@ -14,41 +14,30 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /// `put`: sets a key.
-public final class PutCommand implements CtlCommand {
-  @Override
-  public String name() {
-    return "put";
-  }
+public final class PutCommand {
+  private PutCommand() {}
 
-  @Override
-  public String synopsis() {
-    return "[options] <key> <value> (<value> can also be given from stdin)";
-  }
-
-  @Override
-  public String description() {
-    return """
+  public static CtlCommand command() {
+    return new CtlCommand(
+        "put",
+        "[options] <key> <value> (<value> can also be given from stdin)",
+        """
         Puts the given key into the store
 
         Without a value argument, the value is read from standard input, byte for byte. If the value
-        begins with a dash, put "--" before it.""";
+        begins with a dash, put "--" before it.""",
+        List.of(
+            Flag.bool("ignore-lease", "updates the key using its current lease"),
+            Flag.bool("ignore-value", "updates the key using its current value"),
+            Flag.text("lease", "0", "lease ID (in hexadecimal) to attach to the key"),
+            Flag.bool("prev-kv", "return the previous key-value pair before modification")),
+        PutCommand::run);
   }
 
-  @Override
-  public List<Flag> flags() {
-    return List.of(
-        Flag.bool("ignore-lease", "updates the key using its current lease"),
-        Flag.bool("ignore-value", "updates the key using its current value"),
-        Flag.text("lease", "0", "lease ID (in hexadecimal) to attach to the key"),
-        Flag.bool("prev-kv", "return the previous key-value pair before modification"));
-  }
-
-  @Override
-  public int run(Arguments arguments, Session session) {
+  private static void run(Arguments arguments, Session session) {
     PutRequest request = request(arguments, session.console());
     var call = session.client().kv().put(request);
     session.printer().operation(session.await(Answer.of(call)), Printer.View.PAIR);
-    return 0;
   }
 
   /// The request that the arguments stand for.

@@ -18,7 +18,7 @@ public final class RoleCommands {
 
   /// `role add`.
   public static CtlCommand add() {
-    return new SmallCommand(
+    return new CtlCommand(
         "role add",
         "<role name>",
         "Adds a new role",
@@ -31,7 +31,7 @@ public final class RoleCommands {
 
   /// `role delete`.
   public static CtlCommand delete() {
-    return new SmallCommand(
+    return new CtlCommand(
         "role delete",
         "<role name>",
         "Deletes a role",
@@ -44,7 +44,7 @@ public final class RoleCommands {
 
   /// `role get`.
   public static CtlCommand get() {
-    return new SmallCommand(
+    return new CtlCommand(
         "role get",
         "<role name>",
         "Gets detailed information of a role",
@@ -107,7 +107,7 @@ public final class RoleCommands {
 
   /// `role list`.
   public static CtlCommand list() {
-    return new SmallCommand(
+    return new CtlCommand(
         "role list",
         "",
         "Lists all roles",
@@ -121,7 +121,7 @@ public final class RoleCommands {
 
   /// `role grant-permission`.
   public static CtlCommand grantPermission() {
-    return new SmallCommand(
+    return new CtlCommand(
         "role grant-permission",
         "[options] <role name> <permission type> <key> [endkey]",
         "Grants a key to a role",
@@ -149,7 +149,7 @@ public final class RoleCommands {
 
   /// `role revoke-permission`.
   public static CtlCommand revokePermission() {
-    return new SmallCommand(
+    return new CtlCommand(
         "role revoke-permission",
         "<role name> <key> [endkey]",
         "Revokes a key from a role",

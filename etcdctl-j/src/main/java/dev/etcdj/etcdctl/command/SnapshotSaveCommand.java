@@ -28,27 +28,21 @@ import java.util.concurrent.TimeUnit;
 
 /// `snapshot save`: takes a backup. The file has its name only when it is whole and on the disk;
 /// until then it is called `….part`.
-public final class SnapshotSaveCommand implements CtlCommand {
+public final class SnapshotSaveCommand {
   /// The file is synced in steps. On a member's disk, gigabytes of dirty pages would stall its WAL.
   private static final int SYNC_BYTES = 8 << 20;
 
-  @Override
-  public String name() {
-    return "snapshot save";
+  private SnapshotSaveCommand() {}
+
+  public static CtlCommand command() {
+    return new CtlCommand(
+        "snapshot save",
+        "<filename>",
+        "Stores an etcd node backend snapshot to a given file",
+        SnapshotSaveCommand::run);
   }
 
-  @Override
-  public String synopsis() {
-    return "<filename>";
-  }
-
-  @Override
-  public String description() {
-    return "Stores an etcd node backend snapshot to a given file";
-  }
-
-  @Override
-  public int run(Arguments arguments, Session session) {
+  private static void run(Arguments arguments, Session session) {
     Parse.count(arguments, 1, "snapshot save expects one argument <filename>");
     String name = arguments.at(0);
     if (session.endpointsOrNone().size() != 1) {
@@ -81,7 +75,6 @@ public final class SnapshotSaveCommand implements CtlCommand {
     if (!version.isEmpty()) {
       session.console().line("Server version " + version);
     }
-    return 0;
   }
 
   /// The error of a write, as on a full disk, has no path.

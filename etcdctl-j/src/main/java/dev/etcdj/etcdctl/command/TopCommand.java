@@ -31,25 +31,19 @@ import org.jspecify.annotations.Nullable;
 /// `top`: what the members of a cluster are doing, again and again. It takes the whole window of a
 /// terminal. A pipe, a file, and whoever asks for a number of views or another format, get one
 /// view below the other. etcdctl has no such command.
-public final class TopCommand implements CtlCommand {
+public final class TopCommand {
   private static final Duration MIN_INTERVAL = Duration.ofMillis(100);
 
   /// Members have this long to answer, however short the interval is.
   private static final Duration MIN_PATIENCE = Duration.ofSeconds(1);
 
-  @Override
-  public String name() {
-    return "top";
-  }
+  private TopCommand() {}
 
-  @Override
-  public String synopsis() {
-    return "[options]";
-  }
-
-  @Override
-  public String description() {
-    return """
+  public static CtlCommand command() {
+    return new CtlCommand(
+        "top",
+        "[options]",
+        """
         Shows what the members of the cluster are doing, or who keeps them busy
 
         On a terminal, the view refreshes in place until you press q or Ctrl-C. Otherwise, and with
@@ -64,28 +58,24 @@ public final class TopCommand implements CtlCommand {
 
         --at shows the ranking of a minute in the last hour, by client unless --by says otherwise.
         The members count requests themselves; with authentication, only root may read the counts.
-        etcd does not count them, so there the command watches all keys and receives every write.""";
+        etcd does not count them, so there the command watches all keys and receives every write.""",
+        List.of(
+            Flag.text("at", "", "show a past ranking: 10m (ago), 14:05 (local time), or RFC 3339"),
+            Flag.text("by", "", "show a ranking by client, user, prefix, key, watcher or lease"),
+            Flag.WHOLE_CLUSTER,
+            Flag.number("count", "exit after this many views (if 0, run until interrupted)"),
+            Flag.duration("interval", "1s", "time between views"),
+            Flag.number("limit", 20, "maximum number of lines in a ranking"),
+            Flag.number(
+                "prefix-depth",
+                2,
+                "number of path segments in a key prefix, without --by (if 0, none are shown)"),
+            Flag.text(
+                "sort", "requests", "rank clients, users, prefixes and keys by requests or bytes")),
+        TopCommand::run);
   }
 
-  @Override
-  public List<Flag> flags() {
-    return List.of(
-        Flag.text("at", "", "show a past ranking: 10m (ago), 14:05 (local time), or RFC 3339"),
-        Flag.text("by", "", "show a ranking by client, user, prefix, key, watcher or lease"),
-        Flag.WHOLE_CLUSTER,
-        Flag.number("count", "exit after this many views (if 0, run until interrupted)"),
-        Flag.duration("interval", "1s", "time between views"),
-        Flag.number("limit", 20, "maximum number of lines in a ranking"),
-        Flag.number(
-            "prefix-depth",
-            2,
-            "number of path segments in a key prefix, without --by (if 0, none are shown)"),
-        Flag.text(
-            "sort", "requests", "rank clients, users, prefixes and keys by requests or bytes"));
-  }
-
-  @Override
-  public int run(Arguments arguments, Session session) {
+  private static void run(Arguments arguments, Session session) {
     if (arguments.size() > 0) {
       throw new Failure(Failure.BAD_ARGS, "top command does not accept arguments");
     }
@@ -108,7 +98,6 @@ public final class TopCommand implements CtlCommand {
     } catch (EtcdException e) {
       throw Session.failure(e);
     }
-    return 0;
   }
 
   private static void showActivity(Arguments arguments, Session session, Duration interval) {

@@ -15,20 +15,14 @@ import java.util.function.Function;
 
 /// `txn`: reads a transaction from standard input: conditions, what to do when they hold, what to
 /// do when they do not; each block ends with an empty line.
-public final class TxnCommand implements CtlCommand {
-  @Override
-  public String name() {
-    return "txn";
-  }
+public final class TxnCommand {
+  private TxnCommand() {}
 
-  @Override
-  public String synopsis() {
-    return "[options]";
-  }
-
-  @Override
-  public String description() {
-    return """
+  public static CtlCommand command() {
+    return new CtlCommand(
+        "txn",
+        "[options]",
+        """
         Txn processes all the requests in one transaction
 
         It reads three blocks from standard input, each followed by an empty line: the comparisons,
@@ -40,17 +34,12 @@ public final class TxnCommand implements CtlCommand {
 
           put key1 "created-key1"
           put key2 "some extra key"
-        """;
+        """,
+        List.of(Flag.bool("interactive", "Input transaction in interactive mode").withLetter('i')),
+        TxnCommand::run);
   }
 
-  @Override
-  public List<Flag> flags() {
-    return List.of(
-        Flag.bool("interactive", "Input transaction in interactive mode").withLetter('i'));
-  }
-
-  @Override
-  public int run(Arguments arguments, Session session) {
+  private static void run(Arguments arguments, Session session) {
     if (arguments.size() != 0) {
       throw new Failure(Failure.BAD_ARGS, "txn command does not accept argument");
     }
@@ -66,7 +55,6 @@ public final class TxnCommand implements CtlCommand {
     TxnRequest request = new TxnRequest(compares, success, failure);
     var call = session.client().kv().txn(request);
     session.printer().operation(session.await(Answer.of(call)), Printer.View.PAIR);
-    return 0;
   }
 
   private static List<Op> ops(LineReader lines, Session session) {

@@ -108,9 +108,9 @@ final class TxnText {
     }
     CtlCommand command =
         switch (words.getFirst()) {
-          case "get" -> new GetCommand();
-          case "put" -> new PutCommand();
-          case "del" -> new DelCommand();
+          case "get" -> GetCommand.command();
+          case "put" -> PutCommand.command();
+          case "del" -> DelCommand.command();
           default -> throw new Failure(Failure.INVALID_INPUT, "invalid txn request: " + line);
         };
     Arguments arguments;
@@ -122,9 +122,9 @@ final class TxnText {
     } catch (Failure bad) {
       throw new Failure(Failure.INVALID_INPUT, "invalid txn request: " + line);
     }
-    return switch (command) {
-      case GetCommand _ -> GetCommand.request(arguments);
-      case PutCommand _ -> PutCommand.request(arguments, null);
+    return switch (command.name()) {
+      case "get" -> GetCommand.request(arguments);
+      case "put" -> PutCommand.request(arguments, null);
       default -> DelCommand.request(arguments, console);
     };
   }

@@ -23,7 +23,7 @@ public final class UserCommands {
 
   /// `user add`.
   public static CtlCommand add() {
-    return new SmallCommand(
+    return new CtlCommand(
         "user add",
         "<user name or user:password> [options]",
         "Adds a new user",
@@ -55,7 +55,7 @@ public final class UserCommands {
 
   /// `user delete`.
   public static CtlCommand delete() {
-    return new SmallCommand(
+    return new CtlCommand(
         "user delete",
         "<user name>",
         "Deletes a user",
@@ -68,7 +68,7 @@ public final class UserCommands {
 
   /// `user get`.
   public static CtlCommand get() {
-    return new SmallCommand(
+    return new CtlCommand(
         "user get",
         "<user name> [options]",
         "Gets detailed information of a user",
@@ -100,7 +100,7 @@ public final class UserCommands {
 
   /// `user list`.
   public static CtlCommand list() {
-    return new SmallCommand(
+    return new CtlCommand(
         "user list",
         "",
         "Lists all users",
@@ -114,7 +114,7 @@ public final class UserCommands {
 
   /// `user passwd`.
   public static CtlCommand passwd() {
-    return new SmallCommand(
+    return new CtlCommand(
         "user passwd",
         "<user name> [options]",
         "Changes password of user",
@@ -129,7 +129,7 @@ public final class UserCommands {
 
   /// `user grant-role`.
   public static CtlCommand grantRole() {
-    return new SmallCommand(
+    return new CtlCommand(
         "user grant-role",
         "<user name> <role name>",
         "Grants a role to a user",
@@ -146,7 +146,7 @@ public final class UserCommands {
 
   /// `user revoke-role`.
   public static CtlCommand revokeRole() {
-    return new SmallCommand(
+    return new CtlCommand(
         "user revoke-role",
         "<user name> <role name>",
         "Revokes a role from a user",

@@ -13,24 +13,19 @@ import java.util.List;
 /// `watch`: prints changes as they happen, and may run a program for each.
 ///
 /// Interactive watches print from threads of their own, one each, while this one reads lines.
-public final class WatchCommand implements CtlCommand {
-  @Override
-  public String name() {
-    return "watch";
+public final class WatchCommand {
+  private WatchCommand() {}
+
+  public static CtlCommand command() {
+    return new CtlCommand(
+        "watch",
+        "[options] [key or prefix] [range_end] [--] [exec-command arg1 arg2 ...]",
+        "Watches events stream on keys or prefixes",
+        flags(),
+        WatchCommand::run);
   }
 
-  @Override
-  public String synopsis() {
-    return "[options] [key or prefix] [range_end] [--] [exec-command arg1 arg2 ...]";
-  }
-
-  @Override
-  public String description() {
-    return "Watches events stream on keys or prefixes";
-  }
-
-  @Override
-  public List<Flag> flags() {
+  private static List<Flag> flags() {
     return List.of(
         DecodedPrinter.FLAG,
         Flag.bool("interactive", "Interactive mode").withLetter('i'),
@@ -40,15 +35,10 @@ public final class WatchCommand implements CtlCommand {
         Flag.number("rev", "Revision to start watching"));
   }
 
-  @Override
-  public boolean runsProgram() {
-    return true;
-  }
-
-  @Override
-  public int run(Arguments arguments, Session session) {
+  private static void run(Arguments arguments, Session session) {
     if (arguments.is("interactive")) {
-      return interactive(session, arguments.is("decode"));
+      interactive(session, arguments.is("decode"));
+      return;
     }
     WatchPrinter watch =
         WatchPrinter.start(
@@ -62,7 +52,7 @@ public final class WatchCommand implements CtlCommand {
         : new Failure(exit, "");
   }
 
-  private int interactive(Session session, boolean decodesAll) {
+  private static void interactive(Session session, boolean decodesAll) {
     LineReader lines = new LineReader(session.console().in());
     List<Watcher> watchers = new ArrayList<>();
     session.globals();
@@ -87,7 +77,7 @@ public final class WatchCommand implements CtlCommand {
     }
   }
 
-  private Watcher another(List<String> words, Session session, boolean decodesAll) {
+  private static Watcher another(List<String> words, Session session, boolean decodesAll) {
     int dashes = words.indexOf("--");
     List<String> own = dashes < 0 ? words : words.subList(0, dashes);
     List<String> program = dashes < 0 ? List.of() : words.subList(dashes + 1, words.size());

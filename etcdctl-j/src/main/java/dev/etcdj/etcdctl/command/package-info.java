@@ -1,5 +1,7 @@
-/// One class per command. Each names its flags, reads its arguments and leaves printing to
-/// `output`. `TxnText` and `WatchText` read what `txn` and `watch` are given.
+/// etcdctl's commands, and the session in which every command runs.
+///
+/// Read in this order: `CtlCommand`, `Session` with its `Login` and `ConnectionFailures`, then a
+/// command such as `PutCommand`. `TxnText` and `WatchText` read what `txn` and `watch` are given.
 @NullMarked
 package dev.etcdj.etcdctl.command;
 

@@ -41,6 +41,13 @@ public final class Failure extends RuntimeException {
     }
   }
 
+  /// Ends the command with `status` and no error line, unless the status is 0.
+  public static void exitUnlessZero(int status) {
+    if (status != 0) {
+      throw new Failure(status, "");
+    }
+  }
+
   /// Status that the process ends with.
   public int exitCode() {
     return exitCode;

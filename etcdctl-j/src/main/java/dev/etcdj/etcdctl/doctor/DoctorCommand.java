@@ -1,5 +1,6 @@
 package dev.etcdj.etcdctl.doctor;
 
+import dev.etcdj.etcdctl.command.ConnectionFailures;
 import dev.etcdj.etcdctl.command.CtlCommand;
 import dev.etcdj.etcdctl.command.Session;
 import dev.etcdj.etcdctl.console.Failure;
@@ -24,23 +25,17 @@ import java.time.Duration;
 import java.util.List;
 
 /// `doctor`: looks for problems in a cluster. etcdctl has no such command.
-public final class DoctorCommand implements CtlCommand {
+public final class DoctorCommand {
   private static final Duration MIN_WINDOW = Duration.ofMillis(100);
   private static final Duration MAX_WINDOW = Duration.ofHours(1);
 
-  @Override
-  public String name() {
-    return "doctor";
-  }
+  private DoctorCommand() {}
 
-  @Override
-  public String synopsis() {
-    return "[options]";
-  }
-
-  @Override
-  public String description() {
-    return """
+  public static CtlCommand command() {
+    return new CtlCommand(
+        "doctor",
+        "[options]",
+        """
         Looks for problems in the cluster, and prints the worst first
 
         It observes the members for --window, and prints each finding with its evidence and the next
@@ -48,26 +43,22 @@ public final class DoctorCommand implements CtlCommand {
 
         Then it tells what the members have recorded in the last hour. That does not set the exit status.
         The exit status is 0 if nothing was found, 1 for warnings, 2 for a critical finding, and 3 if
-        the cluster could not be examined or the bundle could not be written.""";
+        the cluster could not be examined or the bundle could not be written.""",
+        List.of(
+            Flag.text(
+                "bundle",
+                "",
+                "also write the readings to this new ZIP file; it has key names, but no values"),
+            Flag.WHOLE_CLUSTER,
+            Flag.duration(
+                "since",
+                GoDuration.format(ClusterHistory.SINCE),
+                "how far to look back (if 0, not at all)"),
+            Flag.duration("window", GoDuration.format(Doctor.WINDOW), "how long to observe")),
+        DoctorCommand::run);
   }
 
-  @Override
-  public List<Flag> flags() {
-    return List.of(
-        Flag.text(
-            "bundle",
-            "",
-            "also write the readings to this new ZIP file; it has key names, but no values"),
-        Flag.WHOLE_CLUSTER,
-        Flag.duration(
-            "since",
-            GoDuration.format(ClusterHistory.SINCE),
-            "how far to look back (if 0, not at all)"),
-        Flag.duration("window", GoDuration.format(Doctor.WINDOW), "how long to observe"));
-  }
-
-  @Override
-  public int run(Arguments arguments, Session session) {
+  private static void run(Arguments arguments, Session session) {
     if (arguments.size() > 0) {
       throw new Failure(Failure.BAD_ARGS, "doctor command does not accept arguments");
     }
@@ -94,7 +85,7 @@ public final class DoctorCommand implements CtlCommand {
       writeBundle(arguments.text("bundle"), examination, report, cluster);
       session.console().errorLine("Wrote " + arguments.text("bundle") + ".");
     }
-    return examination.diagnosis().exitStatus();
+    Failure.exitUnlessZero(examination.diagnosis().exitStatus());
   }
 
   /// A login needs a leader. Without one, the metrics still show what is wrong.
@@ -102,7 +93,7 @@ public final class DoctorCommand implements CtlCommand {
     try {
       return session.inspector(arguments.is("cluster"));
     } catch (Failure failure) {
-      if (Session.isUnanswered(failure.text())
+      if (ConnectionFailures.isUnanswered(failure.text())
           || failure.text().startsWith(RpcError.TIMEOUT.text())
           || failure.text().equals(RpcError.NO_LEADER.text())) {
         session.console().errorLine("Note: The login failed: " + failure.text() + ".");

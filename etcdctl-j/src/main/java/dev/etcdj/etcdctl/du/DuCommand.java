@@ -19,7 +19,7 @@ import java.util.List;
 import java.util.function.Function;
 
 /// `du`: shows the keys and bytes in the store by prefix. etcdctl has no such command.
-public final class DuCommand implements CtlCommand {
+public final class DuCommand {
   /// The flags that `etcdutl-j du` has too.
   public static final List<Flag> LISTING_FLAGS =
       List.of(
@@ -27,19 +27,13 @@ public final class DuCommand implements CtlCommand {
           Flag.number("limit", 50, "maximum number of prefixes; the largest are listed"),
           Flag.text("separators", "/", "characters that end a path segment, such as /:."));
 
-  @Override
-  public String name() {
-    return "du";
-  }
+  private DuCommand() {}
 
-  @Override
-  public String synopsis() {
-    return "[options] [prefix]";
-  }
-
-  @Override
-  public String description() {
-    return """
+  public static CtlCommand command() {
+    return new CtlCommand(
+        "du",
+        "[options] [prefix]",
+        """
         Shows the keys and bytes in the store by prefix
 
         LIVE is the size of the current keys and values, before compression. HISTORY is the size of
@@ -47,11 +41,12 @@ public final class DuCommand implements CtlCommand {
         A row "(other)" has the keys of a prefix that are in none of the rows listed under it.
 
         etcd keeps no such account, and with authentication only root may read it. In these cases the
-        command reads the keys and values in pages, up to --scan-limit-mb, and cannot show HISTORY.""";
+        command reads the keys and values in pages, up to --scan-limit-mb, and cannot show HISTORY.""",
+        flags(),
+        DuCommand::run);
   }
 
-  @Override
-  public List<Flag> flags() {
+  private static List<Flag> flags() {
     List<Flag> flags = new ArrayList<>(LISTING_FLAGS);
     flags.add(
         Flag.bool("cluster", "show the store of each member, not only of the first that responds"));
@@ -63,8 +58,7 @@ public final class DuCommand implements CtlCommand {
     return flags;
   }
 
-  @Override
-  public int run(Arguments arguments, Session session) {
+  private static void run(Arguments arguments, Session session) {
     Failure.require(arguments.size() <= 1, "du command accepts at most one prefix");
     UsageRequest request = request(arguments, arguments.size() == 0 ? "" : arguments.at(0));
     long scanBytes = arguments.atLeast("scan-limit-mb", 0) * 1_000_000L;
@@ -97,7 +91,6 @@ public final class DuCommand implements CtlCommand {
     if (!problems.isEmpty()) {
       throw new Failure(Failure.ERROR, String.join("\nError: ", problems));
     }
-    return 0;
   }
 
   /// Returns what the [#LISTING_FLAGS] ask for.

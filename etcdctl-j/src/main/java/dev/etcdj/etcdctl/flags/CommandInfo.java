@@ -14,7 +14,5 @@ public interface CommandInfo {
   String description();
 
   /// Flags of its own.
-  default List<Flag> flags() {
-    return List.of();
-  }
+  List<Flag> flags();
 }

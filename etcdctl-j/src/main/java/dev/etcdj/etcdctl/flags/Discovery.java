@@ -10,13 +10,13 @@ import javax.naming.NamingException;
 
 /// Finds endpoints by the DNS records `_etcd-client-ssl._tcp.<domain>` and
 /// `_etcd-client._tcp.<domain>`.
-public final class Discovery {
+final class Discovery {
   private Discovery() {}
 
   /// What `--discovery-srv` finds; nothing when it is not given.
   ///
   /// @throws Failure when neither record is there
-  public static List<String> endpoints(Arguments flags, Consumer<String> warnings) {
+  static List<String> endpoints(Arguments flags, Consumer<String> warnings) {
     String domain = flags.text("discovery-srv");
     if (domain.isEmpty()) {
       return List.of();

@@ -1,7 +1,8 @@
 /// What a command line says: flags and their values, and the global flags that every command has.
 ///
-/// It is the only layer over picocli. etcdutl-j also uses it to find a command, parse flags, and
-/// print their help and completion scripts.
+/// It is the only layer over picocli. etcdutl-j uses it too: `CommandTable` lists and completes a
+/// program's commands, `CommandWords` finds one in a command line, `FlagParser` parses its flags,
+/// and `GlobalFlags` with `TlsFiles` makes a client's settings of them.
 @NullMarked
 package dev.etcdj.etcdctl.flags;
 

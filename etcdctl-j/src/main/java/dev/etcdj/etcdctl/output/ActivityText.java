@@ -1,6 +1,7 @@
 package dev.etcdj.etcdctl.output;
 
 import dev.etcdj.client.maintenance.StatusResponse;
+import dev.etcdj.etcdctl.text.Columns;
 import dev.etcdj.etcdctl.text.GoText;
 import dev.etcdj.etcdctl.text.Units;
 import dev.etcdj.etcdctl.top.ClusterActivity;
@@ -16,7 +17,6 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -25,8 +25,6 @@ import org.jspecify.annotations.Nullable;
 public final class ActivityText {
   private static final DateTimeFormatter TIME =
       DateTimeFormatter.ofPattern("HH:mm:ss", Locale.ROOT).withZone(ZoneId.systemDefault());
-
-  private static final String GAP = "  ";
 
   /// What stands where nothing is known.
   private static final String UNKNOWN = "-";
@@ -191,27 +189,7 @@ public final class ActivityText {
 
   /// The first column at the left, all others at the right.
   private static List<String> columns(Rows rows, int width) {
-    List<List<String>> all = new ArrayList<>();
-    all.add(rows.titles());
-    all.addAll(rows.cells());
-    List<StringBuilder> lines = all.stream().map(cells -> new StringBuilder()).toList();
-    int used = 0;
-    for (int column = 0; column < rows.titles().size(); column++) {
-      int at = column;
-      int widest =
-          all.stream().mapToInt(cells -> TablePrinter.length(cells.get(at))).max().orElse(0);
-      used += widest + (column == 0 ? 0 : GAP.length());
-      if (used > width && column > 0) {
-        break;
-      }
-      IntStream.range(0, all.size())
-          .forEach(
-              row -> {
-                String cell = all.get(row).get(at);
-                String free = " ".repeat(widest - TablePrinter.length(cell));
-                lines.get(row).append(at == 0 ? cell + free : GAP + free + cell);
-              });
-    }
-    return lines.stream().map(StringBuilder::toString).toList();
+    String alignment = "l" + "r".repeat(rows.titles().size() - 1);
+    return new Columns(alignment, rows.titles(), rows.cells()).linesWithin(width);
   }
 }

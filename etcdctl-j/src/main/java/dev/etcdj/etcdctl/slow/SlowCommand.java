@@ -12,36 +12,26 @@ import java.time.Duration;
 import java.util.List;
 
 /// `slow`: shows the latest slow requests. etcdctl has no such command.
-public final class SlowCommand implements CtlCommand {
-  @Override
-  public String name() {
-    return "slow";
-  }
+public final class SlowCommand {
+  private SlowCommand() {}
 
-  @Override
-  public String synopsis() {
-    return "[options]";
-  }
-
-  @Override
-  public String description() {
-    return """
+  public static CtlCommand command() {
+    return new CtlCommand(
+        "slow",
+        "[options]",
+        """
         Shows the latest slow requests, the newest first
 
         MOSTLY IN is the stage in which a request spent the most time; -w json has all stages. With
-        authentication, only root may run this command. etcd writes slow requests only to its log.""";
+        authentication, only root may run this command. etcd writes slow requests only to its log.""",
+        List.of(
+            Flag.WHOLE_CLUSTER,
+            Flag.number("limit", 20, "maximum number of requests"),
+            Flag.duration("since", "0s", "leave out requests older than this (if 0, none)")),
+        SlowCommand::run);
   }
 
-  @Override
-  public List<Flag> flags() {
-    return List.of(
-        Flag.WHOLE_CLUSTER,
-        Flag.number("limit", 20, "maximum number of requests"),
-        Flag.duration("since", "0s", "leave out requests older than this (if 0, none)"));
-  }
-
-  @Override
-  public int run(Arguments arguments, Session session) {
+  private static void run(Arguments arguments, Session session) {
     if (arguments.size() > 0) {
       throw new Failure(Failure.BAD_ARGS, "slow command does not accept arguments");
     }
@@ -56,6 +46,5 @@ public final class SlowCommand implements CtlCommand {
     } catch (EtcdException e) {
       throw Session.failure(e);
     }
-    return 0;
   }
 }

@@ -13,12 +13,30 @@ public record Columns(String alignment, List<String> titles, List<List<String>> 
   /// A longer cell shifts the rest of its row instead of widening the column.
   private static final int MAX_WIDTH = 72;
 
+  private static final String GAP = "  ";
+
   /// Returns the titles and then the rows.
   public List<String> lines() {
-    int[] widths = widths(MAX_WIDTH);
+    return lines(widths(MAX_WIDTH));
+  }
+
+  /// The same with only the first column, and the following ones that fit into `width` characters.
+  public List<String> linesWithin(int width) {
+    int[] widths = widths(Integer.MAX_VALUE);
+    int columns = 1;
+    for (int used = widths[0]; columns < widths.length; columns++) {
+      used += GAP.length() + widths[columns];
+      if (used > width) {
+        break;
+      }
+    }
+    return lines(Arrays.copyOf(widths, columns));
+  }
+
+  private List<String> lines(int[] widths) {
     List<String> lines = new ArrayList<>();
     for (List<String> row : all()) {
-      lines.add(String.join("  ", padded(row, widths, alignment)).stripTrailing());
+      lines.add(String.join(GAP, padded(row, widths, alignment)).stripTrailing());
     }
     return lines;
   }

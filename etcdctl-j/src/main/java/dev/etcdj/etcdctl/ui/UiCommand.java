@@ -13,22 +13,16 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 /// `ui`: serves the page until it is interrupted. etcdctl has no such command.
-public final class UiCommand implements CtlCommand {
+public final class UiCommand {
   private static final int MAX_PORT = 65_535;
 
-  @Override
-  public String name() {
-    return "ui";
-  }
+  private UiCommand() {}
 
-  @Override
-  public String synopsis() {
-    return "";
-  }
-
-  @Override
-  public String description() {
-    return """
+  public static CtlCommand command() {
+    return new CtlCommand(
+        "ui",
+        "",
+        """
         Serves a read-only web page about the cluster
 
         The page shows the last hour, the members, live charts, what fills the store, the top lists, slow
@@ -36,16 +30,12 @@ public final class UiCommand implements CtlCommand {
         endpoints, certificates and user of this command.
 
         The command listens on 127.0.0.1 only, and prints an address with a random token. Whoever has
-        that address and can reach the port reads what this command's user may read. Ctrl-C ends it.""";
+        that address and can reach the port reads what this command's user may read. Ctrl-C ends it.""",
+        List.of(Flag.number("port", "port to listen on (if 0, any free port)")),
+        UiCommand::run);
   }
 
-  @Override
-  public List<Flag> flags() {
-    return List.of(Flag.number("port", "port to listen on (if 0, any free port)"));
-  }
-
-  @Override
-  public int run(Arguments arguments, Session session) {
+  private static void run(Arguments arguments, Session session) {
     if (arguments.size() > 0) {
       throw new Failure(Failure.BAD_ARGS, "ui command does not accept arguments");
     }
@@ -69,6 +59,5 @@ public final class UiCommand implements CtlCommand {
           "Open this address in a browser, and keep it private. Ctrl-C ends the page.");
       session.await(interrupted);
     }
-    return 0;
   }
 }
