@@ -49,35 +49,24 @@ final class CheckpointSchedule {
   /// proposal times out, its IDs stay here until a later proposal is applied.
   private final Set<Long> inFlightIds = new HashSet<>();
 
-  private boolean shortLeases;
+  private boolean enabled;
 
   /// @param maxIntervalNanos the maximum interval between two checkpoints of a lease;
-  ///     [Long#MAX_VALUE] turns checkpoints off. A lease is called short if its TTL is at most this
-  ///     interval
+  ///     [Long#MAX_VALUE] turns checkpoints off
   CheckpointSchedule(long maxIntervalNanos, long electionNanos) {
     this.maxIntervalNanos = maxIntervalNanos;
     this.electionNanos = electionNanos;
     this.failoverNanos = 4 * electionNanos;
   }
 
-  /// Sets whether short leases, whose TTL is at most `maxIntervalNanos`, get checkpoints. Turning
-  /// this off also queues a reset to 0 for each short lease that may have a checkpoint.
-  void includeShortLeases(boolean include) {
-    boolean turnedOff = shortLeases && !include;
-    shortLeases = include && maxIntervalNanos != Long.MAX_VALUE;
+  /// Sets whether leases get checkpoints. Turning this off also queues a reset to 0 for each lease
+  /// that may have one.
+  void enable(boolean value) {
+    boolean turnedOff = enabled && !value;
+    enabled = value && maxIntervalNanos != Long.MAX_VALUE;
     if (turnedOff) {
-      byDueTime.stream()
-          .filter(deadline -> !includes(deadline.lease) && mayHaveCheckpoint(deadline))
-          .forEach(resets::add);
+      byDueTime.stream().filter(this::mayHaveCheckpoint).forEach(resets::add);
     }
-  }
-
-  private boolean includes(LeaseRecord lease) {
-    return shortLeases || !isShort(lease);
-  }
-
-  private boolean isShort(LeaseRecord lease) {
-    return lease.ttlSeconds() * SECOND <= maxIntervalNanos;
   }
 
   /// Returns how long after a renewal the next keepalive counts as missed: half of the TTL plus a
@@ -209,7 +198,7 @@ final class CheckpointSchedule {
       LeaseRecord lease = next.lease;
       schedule(next, now + intervalNanos(lease));
       long seconds = Math.ceilDiv(next.expiryNanos - now, SECOND);
-      if (!includes(lease)) {
+      if (!enabled) {
         if (mayHaveCheckpoint(next)) {
           taken.add(checkpoint(lease, 0));
         }

@@ -16,23 +16,22 @@ import java.util.function.BooleanSupplier;
 /// Raft log (LEASE-81), or resets that record to 0 after a renewal (LEASE-54). Only one proposal is
 /// in flight at a time. Checkpoints that become due meanwhile are batched into the next proposal.
 public final class LeaseCheckpointer {
-  private static final long POLL_INTERVAL_NANOS = 500_000_000L;
-  private static final int MAX_CHECKPOINTS_PER_ENTRY = 1_000;
+  static final long POLL_INTERVAL_NANOS = 500_000_000L;
+  static final int MAX_CHECKPOINTS_PER_ENTRY = 1_000;
 
   private final Lessor lessor;
   private final LeadershipCheck leadership;
   private final Proposer proposer;
-  private final BooleanSupplier shortLeases;
+  private final BooleanSupplier allAccept;
   private final AtomicBoolean inFlight = new AtomicBoolean();
 
-  /// @param shortLeases whether all members accept checkpoints of leases whose TTL is at most the
-  ///     maximum checkpoint interval
+  /// @param allAccept whether every member, as the leader, would reset a checkpoint at a renewal
   public LeaseCheckpointer(
-      Lessor lessor, LeadershipCheck leadership, Proposer proposer, BooleanSupplier shortLeases) {
+      Lessor lessor, LeadershipCheck leadership, Proposer proposer, BooleanSupplier allAccept) {
     this.lessor = lessor;
     this.leadership = leadership;
     this.proposer = proposer;
-    this.shortLeases = shortLeases;
+    this.allAccept = allAccept;
   }
 
   /// Starts a periodic task on `timers` that proposes the checkpoints that are due. A renewal that
@@ -42,7 +41,7 @@ public final class LeaseCheckpointer {
     timers.every(
         POLL_INTERVAL_NANOS,
         () -> {
-          lessor.checkpointShortLeases(shortLeases.getAsBoolean());
+          lessor.enableCheckpoints(allAccept.getAsBoolean());
           poll();
         });
   }

@@ -371,10 +371,10 @@ public final class Lessor implements LeaseListener {
     resetListener = listener;
   }
 
-  /// Sets whether leases whose TTL is at most the maximum checkpoint interval get checkpoints too.
-  /// Pass true only if all members accept checkpoints of such leases.
-  synchronized void checkpointShortLeases(boolean allowed) {
-    checkpoints.includeShortLeases(allowed);
+  /// Sets whether leases get checkpoints. Pass true only if every member, as the leader, would
+  /// reset a checkpoint at a renewal.
+  synchronized void enableCheckpoints(boolean enabled) {
+    checkpoints.enable(enabled);
   }
 
   /// Returns up to `max` checkpoints that are due, to be proposed in one Raft entry. A remaining

@@ -8,7 +8,8 @@
 ///
 /// Then read [LeaseExpirer] (revokes expired leases), [LeaseTimeTransfer] (sends the remaining TTLs
 /// to the next leader), `CheckpointSchedule` and [LeaseCheckpointer] (write the remaining TTLs to
-/// the Raft log, so that they survive a crash of the leader).
+/// the Raft log, so that they survive a crash of the leader). [CheckpointCleaner] resets them
+/// when etcd leads.
 ///
 /// A renewal starts on the caller's event loop. Retries and expiry start on the `timers` thread. No
 /// method blocks.

@@ -4,6 +4,7 @@ import dev.etcdj.core.consensus.peer.PeerCalls;
 import dev.etcdj.core.consensus.propose.Timers;
 import dev.etcdj.core.consensus.raftnode.RaftLoop;
 import dev.etcdj.core.consensus.raftnode.RaftView;
+import dev.etcdj.core.lease.CheckpointCleaner;
 import dev.etcdj.core.lease.LeadershipCheck;
 import dev.etcdj.core.lease.LeaseCheckpointer;
 import dev.etcdj.core.lease.LeaseExpirer;
@@ -22,6 +23,7 @@ final class LeaseTasks {
   final LeaseExpirer expirer;
   private final LocalLeader leader;
   private final LeaseCheckpointer checkpointer;
+  private final CheckpointCleaner cleaner;
 
   LeaseTasks(
       NodeConfig config,
@@ -56,18 +58,18 @@ final class LeaseTasks {
             machine.proposer(),
             () -> machine.state().auth().current().memberPrincipal(),
             config.timing().requestTimeoutNanos());
-    boolean checkpoints = config.timing().leaseCheckpointNanos() != Long.MAX_VALUE;
     this.checkpointer =
         new LeaseCheckpointer(
-            machine.lessor(),
-            leadership,
-            machine.proposer(),
-            () -> checkpoints && peers.allAcceptCheckpoints());
+            machine.lessor(), leadership, machine.proposer(), peers::allAcceptCheckpoints);
+    this.cleaner =
+        new CheckpointCleaner(
+            machine.state().leases(), raft, machine.reads(), machine.proposer(), peers::isEtcd);
   }
 
   void start(Timers timers) {
     expirer.start(timers);
     checkpointer.start(timers);
+    cleaner.start(timers);
   }
 
   /// Notifies the lease tasks that the Raft state, such as the leader or the term, has changed.

@@ -22,9 +22,14 @@ public interface PeerHealth {
     return false;
   }
 
-  /// Whether all members can apply lease checkpoint entries, which record a lease's remaining TTL.
+  /// Whether every member, as the leader, would reset a lease's checkpoint at a renewal.
   default boolean allAcceptCheckpoints() {
     return true;
+  }
+
+  /// Whether member `id` is known to run etcd.
+  default boolean isEtcd(long id) {
+    return false;
   }
 
   /// Called when member `id` was added or its URLs have changed. Also called for every member when

@@ -181,11 +181,11 @@ class LessorModelTest {
     if (!timedOut && !proposed.isEmpty()) {
       leader.lessor.checkpointsCompleted(proposed, true);
     }
-    leader.lessor.checkpointShortLeases(checkpoints);
+    leader.lessor.enableCheckpoints(checkpoints);
     proposed = leader.lessor.takeCheckpoints(LEASES);
     for (Lease checkpoint : proposed) {
       Expected lease = model.get(checkpoint.getID());
-      assertTrue(checkpoints, "a short lease was checkpointed in a mixed cluster");
+      assertTrue(checkpoints, "a lease was checkpointed in a mixed cluster");
       assertTrue(lease.period > lease.ttl / 2 || lease.renewalsLeft <= 0, "a needless write");
     }
     timedOut = !proposed.isEmpty() && random.nextInt(8) == 0;

@@ -32,8 +32,8 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/// Guarantees what a lease lives through, under a manual clock. Source: docs/rules/lease.md. Replay
-/// the random part with `-Dseed=`.
+/// Guarantees what a lease lives through, under a manual clock. Source:
+/// testing/conformance/rules/lease.md. Replay the random part with `-Dseed=`.
 class LessorTest {
   private static final long SECOND = 1_000_000_000L;
 
@@ -209,6 +209,7 @@ class LessorTest {
   void aHundredThousandLeasesLiveTheirLives() {
     int count = 100_000;
     lead(1);
+    lessor.enableCheckpoints(true);
     for (long id = 1; id <= count; id++) {
       long granted = id;
       inUnit(unit -> leases.grant(granted, 1_000, unit));
@@ -232,7 +233,7 @@ class LessorTest {
 
   private void leadWithLease(long ttlSeconds) {
     lead(1);
-    lessor.checkpointShortLeases(true);
+    lessor.enableCheckpoints(true);
     inUnit(unit -> leases.grant(1, ttlSeconds, unit));
   }
 
@@ -273,7 +274,7 @@ class LessorTest {
   void aLeaseOf60SecondsEndsWithin100WhenTheLeaderDiesEvery40(int electionSeconds) {
     long term = 1;
     lead(term);
-    lessor.checkpointShortLeases(true);
+    lessor.enableCheckpoints(true);
     for (int firstCrash = 1; firstCrash <= 40; firstCrash++) {
       inUnit(unit -> leases.grant(1, 60, unit));
       int age = 0;
@@ -326,13 +327,22 @@ class LessorTest {
   }
 
   @Test
-  void aMixedClusterKeepsOnlyTheCheckpointsOfLongLeases() {
+  void aMixedClusterKeepsNoCheckpoints() {
     leadWithLease(300);
     inUnit(unit -> leases.grant(2, 330, unit));
     assertEquals("1:140 2:154", run(176));
-    lessor.checkpointShortLeases(false);
+    lessor.enableCheckpoints(false);
+    assertEquals("1:0 2:0", run(1));
+    assertEquals("", run(70));
+  }
+
+  @Test
+  void aNewLeaderOfAMixedClusterResetsTheCheckpointsThatItFinds() {
+    inUnit(unit -> leases.grant(1, 3_600, unit));
+    inUnit(unit -> leases.checkpoint(1, 900, unit));
+    lead(1);
     assertEquals("1:0", run(1));
-    assertEquals("2:121 2:88", run(70));
+    assertEquals("", run(600));
   }
 
   /// LEASE-54, LEASE-84

@@ -51,7 +51,7 @@ public final class PeerStates {
     return report != null && isValid(report.askedNanos()) ? report.state() : null;
   }
 
-  /// Whether every other member accepts checkpoints of short leases. An etcd leader without the
+  /// Whether every other member accepts checkpoints of leases. An etcd leader without the
   /// gate LeaseCheckpoint renews a lease only by its checkpoint, so the lease would end early.
   ///
   /// The last response stands, because a new leader cannot ask the one that died. Learners count,
@@ -65,6 +65,12 @@ public final class PeerStates {
       }
     }
     return true;
+  }
+
+  /// Whether the member's last response was etcd's.
+  public boolean isEtcd(long id) {
+    Report report = reports.get(id);
+    return report != null && report.state().kind() == MemberState.Kind.OTHER_PROGRAM;
   }
 
   /// Whether a member's last response has a higher priority than `priority`.

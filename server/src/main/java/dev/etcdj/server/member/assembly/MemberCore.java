@@ -233,6 +233,11 @@ public final class MemberCore implements AutoCloseable {
     }
 
     @Override
+    public boolean isEtcd(long id) {
+      return health.peers().isEtcd(id);
+    }
+
+    @Override
     public void onMemberChanged(long id) {
       health.memberChanged(id);
     }

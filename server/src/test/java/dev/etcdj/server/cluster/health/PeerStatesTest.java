@@ -12,7 +12,7 @@ import java.nio.ByteBuffer;
 import java.util.Arrays;
 import org.junit.jupiter.api.Test;
 
-/// Guarantee: members learn each other's state on one route. Short leases get checkpoints only
+/// Guarantee: members learn each other's state on one route. Leases get checkpoints only
 /// while every member, also a learner, is known to reset them at a renewal (LEASE-54, LEASE-80).
 ///
 /// Method: see [HealthCluster].
@@ -47,8 +47,10 @@ class PeerStatesTest {
     assertTrue(allAcceptCheckpointsWith(Program.CURRENT));
     assertTrue(allAcceptCheckpointsWith(Program.DOWN));
     assertNull(one.health.peers().current(4));
+    assertFalse(one.health.peers().isEtcd(4));
     assertFalse(allAcceptCheckpointsWith(Program.ETCD));
     assertFalse(allAcceptCheckpointsWith(Program.DOWN));
+    assertTrue(one.health.peers().isEtcd(4));
   }
 
   @Test
