@@ -88,10 +88,11 @@ class PassingTimeTest {
       long id = leases.leaseGrant(LeaseGrantRequest.newBuilder().setTTL(240).build()).getID();
       long granted = appliedIndex(follower);
       // The first checkpoint is due after 128 s, when 112 s are left.
-      // In steps that no follower takes for the silence of its leader.
+      // A read on the leader needs a round of heartbeats, so no member takes a step for silence.
+      var reads = KVGrpc.newBlockingStub(connect(cluster.member(leader)));
       for (int step = 0; step < 700; step++) {
         clock.advance(Duration.ofMillis(200));
-        Thread.sleep(1);
+        var _ = reads.range(at(0));
       }
       TestMember.await(() -> appliedIndex(follower) > granted);
 
