@@ -31,6 +31,7 @@ final class ClusterHome implements AutoCloseable {
   private final List<ReservedPort> ports = new ArrayList<>();
   private final List<URI> clientUrls = new ArrayList<>();
   private final List<URI> peerUrls = new ArrayList<>();
+  private final List<ServerConfig.Builder> builders = new ArrayList<>();
   private final List<ServerConfig> configs = new ArrayList<>();
   private final List<StorageOpener> storages = new ArrayList<>();
   private final List<MemoryDisk> disks = new ArrayList<>();
@@ -43,7 +44,7 @@ final class ClusterHome implements AutoCloseable {
 
   /// @param sockets false: addresses inside this JVM in place of ports
   /// @param clientPort of the first member; 0: any ports
-  /// @param dataDir null: data is kept in memory
+  /// @param dataDir null: data is kept in memory, unless `settings` names a folder
   /// @throws StartException when a port is taken, or a setting refused
   static ClusterHome of(
       int voters,
@@ -62,18 +63,9 @@ final class ClusterHome implements AutoCloseable {
         home.peerUrls.add(home.reserve(0));
       }
       for (int i = 0; i < size; i++) {
-        Path folder;
-        if (dataDir == null) {
-          MemoryDisk disk = MemoryDisk.create();
-          home.disks.add(disk);
-          home.storages.add(disk::open);
-          folder = disk.folder();
-        } else {
-          home.storages.add(DirectoryImport::open);
-          folder = size == 1 ? dataDir : dataDir.resolve(name(i));
-        }
-        home.configs.add(home.config(i, folder, settings));
+        home.addMember(size == 1 || dataDir == null ? dataDir : dataDir.resolve(name(i)), settings);
       }
+      home.separateSharedFolder();
       return home;
     } catch (IOException | ConfigException e) {
       home.close();
@@ -92,8 +84,42 @@ final class ClusterHome implements AutoCloseable {
     return ports.getLast().url();
   }
 
-  private ServerConfig config(int member, Path folder, Consumer<ServerConfig.Builder> settings)
-      throws ConfigException {
+  /// The settings have the last word on the folder, so they decide whether the data is on disk.
+  private void addMember(@Nullable Path folder, Consumer<ServerConfig.Builder> settings)
+      throws StartException, ConfigException {
+    MemoryDisk memory = null;
+    if (folder == null) {
+      memory = MemoryDisk.create();
+      disks.add(memory);
+      folder = memory.folder();
+    }
+    ServerConfig.Builder builder = defaults(configs.size(), folder);
+    settings.accept(builder);
+    ServerConfig config = builder.build();
+    builders.add(builder);
+    configs.add(config);
+    if (memory == null || !config.storage().dataDir().equals(folder)) {
+      storages.add(DirectoryImport::open);
+    } else if (config.storage().walDir() == null) {
+      storages.add(memory::open);
+    } else {
+      throw new StartException(
+          "a member without a dataDir keeps its WAL in memory: set dataDir too, or no walDir");
+    }
+  }
+
+  /// Settings that name one folder for all members give each a folder of its own in it.
+  private void separateSharedFolder() throws ConfigException {
+    List<Path> folders = configs.stream().map(one -> one.storage().dataDir()).distinct().toList();
+    if (size() > 1 && folders.size() == 1) {
+      for (int i = 0; i < size(); i++) {
+        Path own = folders.getFirst().resolve(name(i));
+        configs.set(i, builders.get(i).storage(storage -> storage.dataDir(own)).build());
+      }
+    }
+  }
+
+  private ServerConfig.Builder defaults(int member, Path folder) {
     SequencedMap<String, List<URI>> peers = new LinkedHashMap<>();
     for (int i = 0; i < Math.max(voters, member + 1); i++) {
       peers.put(name(i), List.of(peerUrls.get(i)));
@@ -114,8 +140,7 @@ final class ClusterHome implements AutoCloseable {
           cluster ->
               cluster.replica(true).state(ClusterConfig.State.EXISTING).maxLearners(peers.size()));
     }
-    settings.accept(config);
-    return config.build();
+    return config;
   }
 
   private static String name(int member) {

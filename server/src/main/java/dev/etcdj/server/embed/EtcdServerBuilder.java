@@ -43,7 +43,8 @@ public final class EtcdServerBuilder {
     return this;
   }
 
-  /// Changes any other setting. Settings come last, so they override what was chosen here.
+  /// Changes any other setting. Settings come last, so they override what was chosen here. A
+  /// data directory among them has the effect of [#dataDir].
   public EtcdServerBuilder settings(Consumer<ServerConfig.Builder> value) {
     settings = settings.andThen(value);
     return this;

@@ -240,6 +240,37 @@ class MemoryMemberTest {
   }
 
   @Test
+  void aDataDirectoryInTheSettingsKeepsTheData(@TempDir Path folder) throws Exception {
+    EtcdServerBuilder builder =
+        EtcdServer.builder().settings(all -> all.storage(storage -> storage.dataDir(folder)));
+    try (EtcdServer server = builder.start()) {
+      put(server.endpoint(), "order", 0);
+    }
+    try (EtcdServer server = builder.start()) {
+      assertEquals(1, count(server.endpoint(), "order"));
+    }
+  }
+
+  @Test
+  void eachMemberHasAFolderInTheDataDirectoryOfTheSettings(@TempDir Path folder) throws Exception {
+    EtcdServer.builder()
+        .settings(all -> all.storage(storage -> storage.dataDir(folder)))
+        .startCluster(2)
+        .close();
+    assertTrue(Files.exists(folder.resolve("m0/member/snap/db")));
+    assertTrue(Files.exists(folder.resolve("m1/member/snap/db")));
+  }
+
+  @Test
+  void aWalDirectoryNeedsADataDirectory(@TempDir Path folder) {
+    EtcdServerBuilder builder =
+        EtcdServer.builder().settings(all -> all.storage(storage -> storage.walDir(folder)));
+    assertEquals(
+        "a member without a dataDir keeps its WAL in memory: set dataDir too, or no walDir",
+        assertThrows(StartException.class, builder::start).getMessage());
+  }
+
+  @Test
   void theMembersOfAClusterCanBeStoppedAndStartedAgain() throws Exception {
     try (EtcdCluster cluster = EtcdServer.builder().startCluster(3)) {
       assertEquals(cluster.endpoints(), advertised(cluster.endpoints().getFirst()));
