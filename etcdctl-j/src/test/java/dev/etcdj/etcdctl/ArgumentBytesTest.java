@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.nio.file.Path;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -21,10 +22,10 @@ class ArgumentBytesTest {
   @ParameterizedTest
   @ValueSource(strings = {"C", "C.UTF-8"})
   void argumentsAndVariablesArriveAsGiven(String locale) throws Exception {
-    String printed =
-        shell(locale, "ETCDCTL_X=$w ctl get k --dial-timeout=1$'\\xc2\\xb5's --cacert $w");
-    assertTrue(printed.contains("\"ETCDCTL_X=gr\u00c3\u00bcn\\xff\""), printed);
-    assertTrue(printed.contains("Error: open " + WORD + ": "), printed);
+    for (String command : List.of("ctl get k --cacert $w", "ETCDCTL_CACERT=$w ctl get k")) {
+      String printed = shell(locale, command + " --dial-timeout=1$'\\xc2\\xb5's");
+      assertTrue(printed.contains("Error: open " + WORD + ": "), printed);
+    }
   }
 
   @Test

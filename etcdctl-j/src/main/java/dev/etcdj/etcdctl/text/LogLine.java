@@ -1,5 +1,7 @@
 package dev.etcdj.etcdctl.text;
 
+import com.google.gson.JsonObject;
+import dev.etcdj.proto.text.LogText;
 import java.time.Instant;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
@@ -17,13 +19,14 @@ public final class LogLine {
         DateTimeFormatter.ofPattern("yyyy-MM-dd'T'HH:mm:ss.SSSSSS'Z'", Locale.ROOT)
             .withZone(ZoneOffset.UTC)
             .format(Instant.now());
-    StringBuilder line =
-        new StringBuilder(
-            "{\"level\":\"%s\",\"ts\":\"%s\",\"msg\":\"%s\"".formatted(level, time, message));
+    JsonObject line = new JsonObject();
+    line.addProperty("level", level);
+    line.addProperty("ts", time);
+    line.addProperty("msg", message);
     for (Map.Entry<String, String> field : fields) {
-      line.append(",\"").append(field.getKey()).append("\":");
-      line.append(GoText.quote(field.getValue()));
+      // Bytes that are not UTF-8 become U+FFFD, as in etcdctl's log.
+      line.addProperty(field.getKey(), RawText.bytes(field.getValue()).toStringUtf8());
     }
-    return line.append('}').toString();
+    return LogText.escape(line.toString());
   }
 }
