@@ -26,8 +26,8 @@ public final class NearestName {
     return Optional.ofNullable(nearest);
   }
 
-  /// An edit adds, removes or replaces a letter, or swaps two neighbours.
-  private static int distance(String a, String b) {
+  /// Counts edits. An edit adds, removes or replaces a letter, or swaps two neighbours.
+  public static int distance(String a, String b) {
     int[][] edits = new int[a.length() + 1][b.length() + 1];
     for (int i = 0; i <= a.length(); i++) {
       for (int j = 0; j <= b.length(); j++) {
