@@ -294,6 +294,8 @@ take_jvm_environment() {
 # The caller's own locale is not enough: one LC_* variable that names a missing locale makes it ASCII.
 use_utf8_locale() {
   local name letter=$'\303\274'
+  # The JDK reports a failed system call only by the C library's text, which must therefore not be translated.
+  export LANGUAGE=C
   # An image brings its own locale, because its base may have none.
   if [ -d "$ROOT/lib/locale" ]; then
     { export LOCPATH=$ROOT/lib/locale${LOCPATH:+:$LOCPATH} LC_ALL=C.UTF-8; } 2>/dev/null

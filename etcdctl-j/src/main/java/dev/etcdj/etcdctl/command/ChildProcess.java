@@ -12,8 +12,8 @@ import java.util.Map;
 /// Prepares the program that `lock` or `watch` runs. It gets its arguments and variables as the
 /// bytes that were given, and the caller's locale.
 final class ChildProcess {
-  /// Set by `bin/etcdctl-j`, which changes `LC_ALL` for the JVM.
-  private static final String CALLER_LC_ALL = "ETCDJ_CALLER_LC_ALL";
+  /// `bin/etcdctl-j` changes these for the JVM, and keeps the caller's as `ETCDJ_CALLER_NAME`.
+  private static final List<String> LOCALE_VARIABLES = List.of("LC_ALL", "LANGUAGE");
 
   /// Takes a count, that many variables, and a command; all with octal escapes.
   private static final String UNESCAPE_AND_RUN =
@@ -32,9 +32,11 @@ final class ChildProcess {
   static ProcessBuilder builder(List<String> program, Map<String, String> variables) {
     ProcessBuilder builder = new ProcessBuilder(program).inheritIO();
     Map<String, String> environment = builder.environment();
-    String locale = environment.remove(CALLER_LC_ALL);
-    if (locale != null) {
-      environment.compute("LC_ALL", (_, _) -> locale.isEmpty() ? null : locale);
+    for (String name : LOCALE_VARIABLES) {
+      String callers = environment.remove("ETCDJ_CALLER_" + name);
+      if (callers != null) {
+        environment.compute(name, (_, _) -> callers.isEmpty() ? null : callers);
+      }
     }
     if (program.stream().allMatch(RawText::isNative)
         && variables.values().stream().allMatch(RawText::isNative)) {

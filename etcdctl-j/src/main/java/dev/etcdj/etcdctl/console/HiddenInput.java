@@ -1,66 +1,42 @@
 package dev.etcdj.etcdctl.console;
 
-import static java.lang.foreign.ValueLayout.JAVA_INT;
-import static java.nio.charset.StandardCharsets.US_ASCII;
-
 import java.io.IOException;
-import java.lang.ProcessBuilder.Redirect;
-import java.lang.foreign.FunctionDescriptor;
-import java.lang.foreign.Linker;
 import java.util.function.Supplier;
+import org.jline.terminal.Terminal;
+import org.jline.terminal.TerminalBuilder;
+import org.jline.terminal.TerminalBuilder.SystemOutput;
+import org.jline.terminal.spi.SystemStream;
+import org.jline.terminal.spi.TerminalProvider;
 
-/// Turns off the echo of a terminal on standard input, with `stty` as etcdctl does. The JDK can do
-/// that only if standard output is a terminal too.
+/// Turns off the echo of a terminal on standard input. The JDK can do that only if standard output
+/// is a terminal too.
 public final class HiddenInput {
   private HiddenInput() {}
 
-  /// Runs `prompt` without echo. The terminal is also restored if a signal ends the process.
+  /// Runs `prompt` without echo. JLine restores the terminal, also if a signal ends the process.
   ///
   /// @throws Failure if the input would be visible
   public static String read(Console console, Supplier<String> prompt) {
-    if (!console.in().equals(System.in) || !isTerminal()) {
-      return prompt.get();
-    }
-    String settings = stty("-g");
-    Thread restore = new Thread(() -> stty(settings), "restore-echo");
-    Runtime.getRuntime().addShutdownHook(restore);
     try {
-      stty("-echo");
-      return prompt.get();
-    } finally {
-      stty(settings);
-      try {
-        Runtime.getRuntime().removeShutdownHook(restore);
-      } catch (IllegalStateException _) {
-        // A signal is ending the process.
+      if (!console.in().equals(System.in)
+          || !TerminalProvider.load("ffm").isSystemStream(SystemStream.Input)) {
+        return prompt.get();
       }
-    }
-  }
-
-  @SuppressWarnings("restricted")
-  private static boolean isTerminal() {
-    Linker linker = Linker.nativeLinker();
-    var isatty =
-        linker.downcallHandle(
-            linker.defaultLookup().findOrThrow("isatty"),
-            FunctionDescriptor.of(JAVA_INT, JAVA_INT));
-    try {
-      return (int) isatty.invokeExact(0) == 1;
-    } catch (Throwable e) {
-      throw new IllegalStateException("cannot call the C library", e);
-    }
-  }
-
-  private static String stty(String argument) {
-    try {
-      Process process =
-          new ProcessBuilder("stty", argument).inheritIO().redirectOutput(Redirect.PIPE).start();
-      String printed = new String(process.getInputStream().readAllBytes(), US_ASCII).strip();
-      if (process.onExit().join().exitValue() != 0) {
-        throw new IOException("stty failed");
+      // Standard output may be a pipe, so JLine must not require or query a terminal there.
+      // With the type from TERM=dumb, it would leave the echo on.
+      try (Terminal terminal =
+          TerminalBuilder.builder()
+              .system(true)
+              .type("ansi")
+              .systemOutput(SystemOutput.ForcedSysOut)
+              .graphemeCluster(false)
+              .dumb(false)
+              .nativeSignals(false)
+              .build()) {
+        terminal.echo(false);
+        return prompt.get();
       }
-      return printed;
-    } catch (IOException e) {
+    } catch (IOException | IllegalStateException e) {
       throw new Failure(Failure.ERROR, "cannot hide the password: " + e.getMessage());
     }
   }

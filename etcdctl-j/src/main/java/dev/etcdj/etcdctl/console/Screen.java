@@ -12,7 +12,7 @@ import org.jline.utils.ShutdownHooks;
 import org.jspecify.annotations.Nullable;
 
 /// The whole window of a terminal, for a text that is written anew again and again. Closing gives
-/// back the window as it was. The only class that loads JLine.
+/// back the window as it was.
 ///
 /// A command that has a screen expects the [Interruption], so that it closes the screen when the
 /// process is ended from outside, too.

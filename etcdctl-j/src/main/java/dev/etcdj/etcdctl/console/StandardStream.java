@@ -4,8 +4,6 @@ import java.io.FileDescriptor;
 import java.io.FileOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
-import java.nio.ByteBuffer;
-import java.nio.channels.Pipe;
 
 /// Standard output or standard error. It reports a reader that has gone, because the JVM ignores
 /// the SIGPIPE that would end another program.
@@ -19,24 +17,9 @@ public final class StandardStream extends OutputStream {
     this.onBrokenPipe = onBrokenPipe;
   }
 
+  /// The JDK reports only the C library's text. The launchers keep it from being translated.
   static boolean isBrokenPipe(IOException failure) {
-    String message = String.valueOf(failure.getMessage());
-    return message.equals("Broken pipe") || isTranslatedBrokenPipe(message);
-  }
-
-  /// The JDK reports only the C library's text, which follows `LANGUAGE`. So this method breaks a
-  /// pipe of its own, and compares the texts.
-  private static boolean isTranslatedBrokenPipe(String message) {
-    try {
-      Pipe pipe = Pipe.open();
-      try (Pipe.SinkChannel sink = pipe.sink()) {
-        pipe.source().close();
-        sink.write(ByteBuffer.allocate(1));
-      }
-      return false;
-    } catch (IOException e) {
-      return message.equals(e.getMessage());
-    }
+    return "Broken pipe".equals(failure.getMessage());
   }
 
   @Override
