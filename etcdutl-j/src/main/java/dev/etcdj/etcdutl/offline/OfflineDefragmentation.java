@@ -1,6 +1,5 @@
 package dev.etcdj.etcdutl.offline;
 
-import dev.etcdj.mvcc.backend.BackendOptions;
 import dev.etcdj.mvcc.backend.LmdbBackend;
 import dev.etcdj.mvcc.bbolt.BboltReader;
 import dev.etcdj.server.durable.DataDir;
@@ -22,8 +21,7 @@ public final class OfflineDefragmentation {
     if (BboltReader.isBbolt(dir.db())) {
       throw new OfflineException(dir.db() + " is etcd's own store: use etcdutl defrag");
     }
-    BackendOptions options = BackendOptions.of(() -> 0, () -> {});
-    try (LmdbBackend backend = LmdbBackend.open(dir.snap(), StoreMap.forFile(dir.db()), options)) {
+    try (LmdbBackend backend = StoreMap.open(dir.snap())) {
       new Defragmentation(backend, dir.db(), System::nanoTime, Defragmentation.Listener.NONE).run();
     }
   }

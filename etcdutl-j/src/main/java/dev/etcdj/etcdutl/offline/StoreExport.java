@@ -1,20 +1,15 @@
 package dev.etcdj.etcdutl.offline;
 
 import dev.etcdj.mvcc.backend.Backend;
-import dev.etcdj.mvcc.backend.BackendOptions;
 import dev.etcdj.mvcc.backend.LmdbBackend;
-import dev.etcdj.mvcc.backend.LmdbOptions;
 import dev.etcdj.mvcc.backend.ReadView;
 import dev.etcdj.mvcc.bbolt.BboltReader;
 import dev.etcdj.mvcc.bbolt.BboltWriter;
 import dev.etcdj.mvcc.schema.Meta;
 import dev.etcdj.proto.check.StorageException;
-import dev.etcdj.server.durable.Folders;
 import dev.etcdj.server.durable.StoreMap;
 import dev.etcdj.server.durable.snapshot.StoreSnapshot;
 import java.io.IOException;
-import java.io.UncheckedIOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 
 /// Makes of a member's own store the backup that the member would have sent, in a temporary file.
@@ -43,29 +38,13 @@ final class StoreExport {
   ///
   /// @throws StorageException when the store is in use or damaged
   static <T> T readCopy(Path store, Reader<T> reader) throws IOException {
-    Path folder = Files.createTempDirectory("etcdutl-j");
-    // The copy holds all values: it must not stay after Ctrl-C either.
-    Thread cleaner = new Thread(() -> deleteWhileWritten(folder), "export-end");
-    Runtime.getRuntime().addShutdownHook(cleaner);
-    try {
-      LmdbBackend.copyStore(store, folder);
-      BackendOptions options = BackendOptions.of(() -> 0, () -> {});
-      LmdbOptions lmdb = StoreMap.forFile(folder.resolve("db"));
-      try (LmdbBackend backend = LmdbBackend.open(folder, lmdb, options)) {
+    Path parent = Path.of(System.getProperty("java.io.tmpdir"));
+    try (ScratchFolder folder = new ScratchFolder(parent, "etcdutl-j")) {
+      LmdbBackend.copyStore(store, folder.path());
+      try (Backend backend = StoreMap.open(folder.path())) {
         requireWhole(backend);
-        return reader.read(backend, folder);
+        return reader.read(backend, folder.path());
       }
-    } finally {
-      deleteWhileWritten(folder);
-    }
-  }
-
-  /// The export goes on while the process ends, and may add a file to the folder meanwhile.
-  private static synchronized void deleteWhileWritten(Path folder) {
-    try {
-      Folders.delete(folder);
-    } catch (UncheckedIOException added) {
-      Folders.delete(folder);
     }
   }
 

@@ -1,7 +1,6 @@
 package dev.etcdj.etcdutl.offline;
 
 import dev.etcdj.mvcc.KvStore;
-import dev.etcdj.mvcc.backend.BackendOptions;
 import dev.etcdj.mvcc.backend.LmdbBackend;
 import dev.etcdj.mvcc.backend.ReadView;
 import dev.etcdj.mvcc.schema.Meta;
@@ -34,8 +33,7 @@ public record SurvivorData(long committedIndex, long appliedIndex, long revision
     if (!Wal.exists(files, dir.wal())) {
       throw new OfflineException(dir.wal() + " holds no WAL: check --wal-dir");
     }
-    BackendOptions options = BackendOptions.of(() -> 0, () -> {});
-    try (LmdbBackend backend = LmdbBackend.open(dir.snap(), StoreMap.forFile(dir.db()), options);
+    try (LmdbBackend backend = StoreMap.open(dir.snap());
         KvStore keys = OfflineKeys.open(backend);
         ReadView view = backend.read()) {
       long applied = Meta.consistentIndex(view);

@@ -4,7 +4,6 @@ import dev.etcdj.core.membership.Member;
 import dev.etcdj.core.membership.MemberIds;
 import dev.etcdj.core.statemachine.state.ClusterMembership;
 import dev.etcdj.mvcc.backend.Backend;
-import dev.etcdj.mvcc.backend.BackendOptions;
 import dev.etcdj.mvcc.backend.LmdbBackend;
 import dev.etcdj.mvcc.backend.ReadView;
 import dev.etcdj.proto.check.StorageException;
@@ -97,8 +96,7 @@ public final class RefetchRequest {
     if (!Files.exists(dir.db())) {
       return List.of();
     }
-    BackendOptions options = BackendOptions.of(() -> 0, () -> {});
-    try (Backend backend = LmdbBackend.open(dir.snap(), StoreMap.forFile(dir.db()), options);
+    try (Backend backend = StoreMap.open(dir.snap());
         ReadView view = backend.read()) {
       return ClusterMembership.members(view).stream()
           .map(Member::peerUrls)

@@ -1,6 +1,8 @@
 package dev.etcdj.server.durable;
 
 import dev.etcdj.core.statemachine.space.StoreSpace;
+import dev.etcdj.mvcc.backend.BackendOptions;
+import dev.etcdj.mvcc.backend.LmdbBackend;
 import dev.etcdj.mvcc.backend.LmdbOptions;
 import dev.etcdj.proto.check.StorageException;
 import java.io.IOException;
@@ -59,6 +61,14 @@ public final class StoreMap {
     return new LmdbOptions(
         mapBytes(file, file.toFile().length(), 0, freeAddressBytes()),
         LmdbOptions.DEFAULT.maxReaders());
+  }
+
+  /// Opens the store in `folder` for an offline command that needs no timed commits.
+  ///
+  /// @throws StorageException if a member uses it, or it is damaged
+  public static LmdbBackend open(Path folder) {
+    return LmdbBackend.open(
+        folder, forFile(folder.resolve("db")), BackendOptions.of(() -> 0, () -> {}));
   }
 
   /// Twice the quota or the file, and at least the default. Of a limited address space it takes a

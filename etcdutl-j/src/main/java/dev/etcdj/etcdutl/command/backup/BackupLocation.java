@@ -12,21 +12,27 @@ import dev.etcdj.server.config.ServerConfig;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.stream.Stream;
 
 /// The flags that say where a backup is. They are the server's.
 public final class BackupLocation {
-  public static final List<Flag> FLAGS =
+  /// The flags besides `--backup-url`.
+  public static final List<Flag> ACCESS_FLAGS =
       List.of(
-          Flag.text(
-              "backup-url",
-              "",
-              "Required. Location of the backup: s3://bucket/prefix, gs://bucket/prefix or a directory"),
           Flag.text("backup-s3-endpoint", "", "URL of the S3 server, if it is not AWS"),
           Flag.text(
               "backup-s3-region",
               "",
               "Region of the bucket (default: as the AWS environment says)"),
           Flag.text("backup-encryption-key-file", "", "File with the keys of an encrypted backup"));
+
+  private static final Flag URL =
+      Flag.text(
+          "backup-url",
+          "",
+          "Required. Location of the backup: s3://bucket/prefix, gs://bucket/prefix or a directory");
+
+  static final List<Flag> FLAGS = Stream.concat(Stream.of(URL), ACCESS_FLAGS.stream()).toList();
 
   private final Arguments line;
 

@@ -5,12 +5,13 @@ import dev.etcdj.etcdctl.flags.Arguments;
 import dev.etcdj.etcdctl.flags.Flag;
 import dev.etcdj.etcdutl.command.CommandContext;
 import dev.etcdj.etcdutl.command.OfflineCommand;
+import dev.etcdj.etcdutl.command.backup.BackupLocation;
 import dev.etcdj.etcdutl.offline.OfflineException;
+import dev.etcdj.etcdutl.offline.ScratchFolder;
 import dev.etcdj.etcdutl.undo.KeyChange.Kind;
 import dev.etcdj.etcdutl.undo.KeyHistories;
 import dev.etcdj.etcdutl.undo.LiveCluster;
 import dev.etcdj.etcdutl.undo.PlanWriter;
-import dev.etcdj.etcdutl.undo.ScratchFolder;
 import dev.etcdj.etcdutl.undo.UndoListener.Outcome;
 import dev.etcdj.etcdutl.undo.UndoPlanner;
 import dev.etcdj.proto.check.StorageException;
@@ -36,6 +37,7 @@ public final class UndoCommand {
               (line, context) -> new UndoCommand(line, context).run(context))
           .with(UndoConnection.FLAGS)
           .with(UndoSource.FLAGS)
+          .with(BackupLocation.ACCESS_FLAGS)
           .with(UndoKeys.FLAGS)
           .with(
               Flag.bool("overwrite", "Also put back the keys that have changed since"),
@@ -115,7 +117,7 @@ public final class UndoCommand {
 
   private void undo(CommandContext context, LiveCluster cluster)
       throws IOException, ConfigException, OfflineException, InterruptedException {
-    try (ScratchFolder scratch = new ScratchFolder(scratchDir)) {
+    try (ScratchFolder scratch = ScratchFolder.ofUndo(scratchDir)) {
       Path plan = scratch.path().resolve("plan");
       UndoReport preview = new UndoReport(context, keys, listsAll, 0);
       UndoPlanner planner = new UndoPlanner(cluster, plan, keys::contains, preview);

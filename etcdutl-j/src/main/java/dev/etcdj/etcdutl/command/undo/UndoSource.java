@@ -9,11 +9,11 @@ import dev.etcdj.etcdutl.command.backup.BackupLocation;
 import dev.etcdj.etcdutl.command.backup.TimeFlag;
 import dev.etcdj.etcdutl.command.undo.UndoVersions.Extent;
 import dev.etcdj.etcdutl.offline.OfflineException;
+import dev.etcdj.etcdutl.offline.ScratchFolder;
 import dev.etcdj.etcdutl.undo.KeyHistories;
 import dev.etcdj.etcdutl.undo.LiveCluster;
 import dev.etcdj.etcdutl.undo.RecentChanges;
 import dev.etcdj.etcdutl.undo.RevisionTimes;
-import dev.etcdj.etcdutl.undo.ScratchFolder;
 import dev.etcdj.server.backup.archive.Backup;
 import dev.etcdj.server.backup.archive.BackupRestore;
 import dev.etcdj.server.backup.archive.LogHeader;
@@ -55,12 +55,6 @@ final class UndoSource {
               "",
               "Read the state from this snapshot, by default at its newest revision"),
           Flag.text("backup-url", "", "Read the state from this continuous backup"),
-          Flag.text("backup-s3-endpoint", "", "URL of the S3 server, if it is not AWS"),
-          Flag.text(
-              "backup-s3-region",
-              "",
-              "Region of the bucket (default: as the AWS environment says)"),
-          Flag.text("backup-encryption-key-file", "", "File with the keys of an encrypted backup"),
           Flag.unsigned(
               "timeline", 0, "Timeline of the backup (default: the newest that has the state)"));
 
@@ -89,7 +83,7 @@ final class UndoSource {
     backupUrl = line.has("backup-url") ? line.text("backup-url") : null;
     location = new BackupLocation(line);
     hasBackupFlags =
-        BackupLocation.FLAGS.stream().anyMatch(flag -> !line.text(flag.name()).isEmpty());
+        BackupLocation.ACCESS_FLAGS.stream().anyMatch(flag -> !line.text(flag.name()).isEmpty());
     timeline = line.number("timeline");
     takesLastValues = line.is("last-values");
     throughRevision = line.has("through-revision") ? line.number("through-revision") : null;
@@ -174,7 +168,7 @@ final class UndoSource {
       extent = versions.ofSnapshot(snapshotFile, new UndoReport(context, keys, false, 0));
     } else {
       try (Backup backup = location.open();
-          ScratchFolder scratch = new ScratchFolder(scratchDir)) {
+          ScratchFolder scratch = ScratchFolder.ofUndo(scratchDir)) {
         extent = versions.ofBackupSince(backup, timeline, listStart, scratch.path());
       }
     }

@@ -8,9 +8,7 @@ import dev.etcdj.core.statemachine.space.EtcdQuota;
 import dev.etcdj.core.statemachine.space.StoreSpace;
 import dev.etcdj.core.statemachine.state.ClusterMembership;
 import dev.etcdj.mvcc.backend.Backend;
-import dev.etcdj.mvcc.backend.BackendOptions;
 import dev.etcdj.mvcc.backend.Bucket;
-import dev.etcdj.mvcc.backend.LmdbBackend;
 import dev.etcdj.mvcc.backend.ReadView;
 import dev.etcdj.mvcc.bbolt.BboltPages;
 import dev.etcdj.mvcc.bbolt.BboltReader;
@@ -134,8 +132,7 @@ public final class DirectoryExport {
   }
 
   private void fromOwnStore() throws StartException, IOException {
-    BackendOptions options = BackendOptions.of(() -> 0, () -> {});
-    try (Backend backend = LmdbBackend.open(dir.snap(), StoreMap.forFile(dir.db()), options)) {
+    try (Backend backend = StoreMap.open(dir.snap())) {
       WalRecovery log = openWal(backend);
       try (Wal _ = log == null ? null : log.wal()) {
         if (log != null) {

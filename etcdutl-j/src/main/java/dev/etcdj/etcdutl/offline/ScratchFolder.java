@@ -1,4 +1,4 @@
-package dev.etcdj.etcdutl.undo;
+package dev.etcdj.etcdutl.offline;
 
 import dev.etcdj.server.durable.Folders;
 import dev.etcdj.wal.io.RealFileStore;
@@ -15,13 +15,18 @@ public final class ScratchFolder implements AutoCloseable {
   private final Path parent;
   private final Path folder;
 
-  public ScratchFolder(Path parent) throws IOException {
+  ScratchFolder(Path parent, String prefix) throws IOException {
+    this.parent = parent.toAbsolutePath();
+    this.folder = Files.createTempDirectory(this.parent, prefix);
+    Runtime.getRuntime().addShutdownHook(new Thread(this::close, "scratch-cleanup"));
+  }
+
+  /// Makes the folder of `undo` in the directory of its `--scratch-dir`.
+  public static ScratchFolder ofUndo(Path parent) throws IOException {
     if (!Files.isDirectory(parent) || !Files.isWritable(parent)) {
       throw new IOException(parent + " is not a writable directory: name one with --scratch-dir");
     }
-    this.parent = parent.toAbsolutePath();
-    this.folder = Files.createTempDirectory(this.parent, "etcd-j-undo-");
-    Runtime.getRuntime().addShutdownHook(new Thread(this::close, "undo-cleanup"));
+    return new ScratchFolder(parent, "etcd-j-undo-");
   }
 
   public Path path() {
