@@ -1,17 +1,16 @@
 package dev.etcdj.core.membership;
 
-import com.google.gson.stream.JsonReader;
-import com.google.gson.stream.JsonToken;
-import com.google.gson.stream.JsonWriter;
-import java.io.IOException;
-import java.io.StringReader;
-import java.io.StringWriter;
-import java.io.UncheckedIOException;
+import static java.util.Objects.requireNonNullElse;
+
+import com.google.gson.JsonNull;
+import com.google.gson.JsonObject;
+import dev.etcdj.core.json.Json;
 import java.math.BigInteger;
 import java.nio.charset.StandardCharsets;
-import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.OptionalInt;
+import org.jspecify.annotations.Nullable;
 
 /// Encodes and decodes members as JSON. This JSON is used in the backend, in Raft configuration
 /// changes, and in the response to `GET /members` on the peer port. Source: etcd's
@@ -32,6 +31,41 @@ public final class MemberJson {
     }
   }
 
+  /// The keys, in their order. Null stands for a key that is omitted.
+  private record Fields(
+      @Nullable BigInteger id,
+      @Nullable List<String> peerURLs,
+      @Nullable Boolean isLearner,
+      @Nullable String name,
+      @Nullable List<String> clientURLs,
+      @Nullable Boolean isPromote,
+      @Nullable Integer maxLearners) {
+
+    static Fields of(Context context) {
+      Member member = context.member();
+      return new Fields(
+          Json.unsigned(member.id()),
+          member.peerUrls(),
+          member.learner() ? true : null,
+          member.name().isEmpty() ? null : member.name(),
+          member.clientUrls().isEmpty() ? null : member.clientUrls(),
+          context.promote() ? true : null,
+          context.maxLearners().isPresent() ? context.maxLearners().getAsInt() : null);
+    }
+
+    Context context() {
+      Member member =
+          new Member(
+              id == null ? 0 : id.longValue(),
+              requireNonNullElse(name, ""),
+              withoutNull(peerURLs),
+              withoutNull(clientURLs),
+              requireNonNullElse(isLearner, false));
+      OptionalInt limit = maxLearners == null ? OptionalInt.empty() : OptionalInt.of(maxLearners);
+      return new Context(member, requireNonNullElse(isPromote, false), limit);
+    }
+  }
+
   private MemberJson() {}
 
   public static byte[] encode(Member member) {
@@ -39,7 +73,12 @@ public final class MemberJson {
   }
 
   public static byte[] encodeContext(Context context) {
-    return write(json -> member(json, context));
+    JsonObject json = Json.tree(Fields.of(context));
+    if (context.promote()) {
+      // etcd writes this null, and Gson would omit it from a record.
+      json.add("peerURLs", JsonNull.INSTANCE);
+    }
+    return json.toString().getBytes(StandardCharsets.UTF_8);
   }
 
   /// Encodes the `context` field of the `ConfChange` that adds `member`. If `member` is a learner,
@@ -52,7 +91,7 @@ public final class MemberJson {
 
   /// @throws IllegalArgumentException when `bytes` is not the JSON of a member
   public static Context decodeContext(byte[] bytes) {
-    return read(bytes, MemberJson::context);
+    return Json.parse(bytes, Fields.class).context();
   }
 
   /// @throws IllegalArgumentException when `bytes` is not the JSON of a member
@@ -60,120 +99,23 @@ public final class MemberJson {
     return decodeContext(bytes).member();
   }
 
+  /// The response to `GET /members` (CLUS-115).
+  public static String encodeList(List<Member> members) {
+    return Json.forHttp(members.stream().map(each -> Fields.of(new Context(each, false))).toList());
+  }
+
   /// @throws IllegalArgumentException when `bytes` is not a JSON array of members
   public static List<Member> decodeList(byte[] bytes) {
-    return read(
-        bytes,
-        json -> {
-          List<Member> members = new ArrayList<>();
-          json.beginArray();
-          while (json.hasNext()) {
-            members.add(context(json).member());
-          }
-          json.endArray();
-          return members;
-        });
+    return withoutNull(Arrays.asList(Json.parse(bytes, Fields[].class))).stream()
+        .map(fields -> fields.context().member())
+        .toList();
   }
 
-  private static void member(JsonWriter json, Context context) throws IOException {
-    Member member = context.member();
-    boolean promote = context.promote();
-    json.beginObject();
-    json.name("id").jsonValue(Long.toUnsignedString(member.id()));
-    if (promote) {
-      json.name("peerURLs").nullValue();
-    } else {
-      urls(json, "peerURLs", member.peerUrls());
+  /// Go writes an empty list as null.
+  private static <T> List<T> withoutNull(@Nullable List<T> list) {
+    if (list != null && list.contains(null)) {
+      throw new IllegalArgumentException("not the JSON of a member: a list holds null");
     }
-    if (member.learner()) {
-      json.name("isLearner").value(true);
-    }
-    if (!member.name().isEmpty()) {
-      json.name("name").value(member.name());
-    }
-    if (!member.clientUrls().isEmpty()) {
-      urls(json, "clientURLs", member.clientUrls());
-    }
-    if (promote) {
-      json.name("isPromote").value(true);
-    }
-    if (context.maxLearners().isPresent()) {
-      json.name("maxLearners").value(context.maxLearners().getAsInt());
-    }
-    json.endObject();
-  }
-
-  private static void urls(JsonWriter json, String name, List<String> urls) throws IOException {
-    json.name(name).beginArray();
-    for (String url : urls) {
-      json.value(url);
-    }
-    json.endArray();
-  }
-
-  private static Context context(JsonReader json) throws IOException {
-    long id = 0;
-    String name = "";
-    List<String> peerUrls = List.of();
-    List<String> clientUrls = List.of();
-    boolean learner = false;
-    boolean promote = false;
-    OptionalInt maxLearners = OptionalInt.empty();
-    json.beginObject();
-    while (json.hasNext()) {
-      switch (json.nextName()) {
-        case "id" -> id = new BigInteger(json.nextString()).longValue();
-        case "name" -> name = json.nextString();
-        case "peerURLs" -> peerUrls = strings(json);
-        case "clientURLs" -> clientUrls = strings(json);
-        case "isLearner" -> learner = json.nextBoolean();
-        case "isPromote" -> promote = json.nextBoolean();
-        case "maxLearners" -> maxLearners = OptionalInt.of(json.nextInt());
-        default -> json.skipValue();
-      }
-    }
-    json.endObject();
-    return new Context(new Member(id, name, peerUrls, clientUrls, learner), promote, maxLearners);
-  }
-
-  private static List<String> strings(JsonReader json) throws IOException {
-    List<String> strings = new ArrayList<>();
-    if (json.peek() == JsonToken.NULL) {
-      json.nextNull();
-      return strings;
-    }
-    json.beginArray();
-    while (json.hasNext()) {
-      strings.add(json.nextString());
-    }
-    json.endArray();
-    return strings;
-  }
-
-  private interface Encoder {
-    void encode(JsonWriter json) throws IOException;
-  }
-
-  private interface Decoder<T> {
-    T decode(JsonReader json) throws IOException;
-  }
-
-  private static byte[] write(Encoder encoder) {
-    StringWriter text = new StringWriter();
-    try (JsonWriter json = new JsonWriter(text)) {
-      encoder.encode(json);
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
-    return text.toString().getBytes(StandardCharsets.UTF_8);
-  }
-
-  private static <T> T read(byte[] bytes, Decoder<T> decoder) {
-    try (JsonReader json =
-        new JsonReader(new StringReader(new String(bytes, StandardCharsets.UTF_8)))) {
-      return decoder.decode(json);
-    } catch (IOException | IllegalStateException | NumberFormatException e) {
-      throw new IllegalArgumentException("not the JSON of a member: " + e.getMessage(), e);
-    }
+    return requireNonNullElse(list, List.of());
   }
 }

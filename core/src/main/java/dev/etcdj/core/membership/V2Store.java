@@ -1,7 +1,7 @@
 package dev.etcdj.core.membership;
 
-import com.google.gson.JsonArray;
 import com.google.gson.JsonObject;
+import dev.etcdj.core.json.Json;
 import java.nio.charset.StandardCharsets;
 import java.util.Collection;
 import java.util.List;
@@ -24,6 +24,10 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Source: etcd 3.6 server/etcdserver/api/membership/storev2.go and v2store/node.go.
 public final class V2Store {
+  private record RaftAttributes(List<String> peerURLs, @Nullable Boolean isLearner) {}
+
+  private record Attributes(String name, List<String> clientURLs) {}
+
   private V2Store() {}
 
   /// Encodes the v2 store as JSON.
@@ -36,9 +40,15 @@ public final class V2Store {
     directory(root, "/1");
     for (Member member : members) {
       String path = "/0/members/" + MemberIds.hex(member.id());
-      put(root, path + "/raftAttributes", raftAttributes(member));
+      put(
+          root,
+          path + "/raftAttributes",
+          Json.text(new RaftAttributes(member.peerUrls(), member.learner() ? true : null)));
       if (!member.clientUrls().isEmpty()) {
-        put(root, path + "/attributes", attributes(member));
+        put(
+            root,
+            path + "/attributes",
+            Json.text(new Attributes(member.name(), member.clientUrls())));
       }
     }
     removed.stream()
@@ -51,28 +61,6 @@ public final class V2Store {
     store.add("Root", root);
     store.addProperty("CurrentVersion", 2);
     return store.toString().getBytes(StandardCharsets.UTF_8);
-  }
-
-  private static String raftAttributes(Member member) {
-    JsonObject json = new JsonObject();
-    json.add("peerURLs", array(member.peerUrls()));
-    if (member.learner()) {
-      json.addProperty("isLearner", true);
-    }
-    return json.toString();
-  }
-
-  private static String attributes(Member member) {
-    JsonObject json = new JsonObject();
-    json.addProperty("name", member.name());
-    json.add("clientURLs", array(member.clientUrls()));
-    return json.toString();
-  }
-
-  private static JsonArray array(List<String> texts) {
-    JsonArray array = new JsonArray();
-    texts.forEach(array::add);
-    return array;
   }
 
   private static void put(JsonObject root, String path, String value) {

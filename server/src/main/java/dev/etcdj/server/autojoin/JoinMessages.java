@@ -1,9 +1,8 @@
 package dev.etcdj.server.autojoin;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.Objects.requireNonNull;
 
-import com.google.gson.Gson;
+import dev.etcdj.core.json.Json;
 import dev.etcdj.server.durable.joinfiles.Exclusion;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -26,8 +25,6 @@ public final class JoinMessages {
 
   /// The member is stopping, and counts as silent.
   static final int STOPPING = 503;
-
-  private static final Gson GSON = new Gson();
 
   private JoinMessages() {}
 
@@ -118,14 +115,14 @@ public final class JoinMessages {
   }
 
   static byte[] encode(Record message) {
-    return GSON.toJson(message).getBytes(UTF_8);
+    return Json.bytes(message);
   }
 
   /// @return null if `body` is not such a message
   static <T extends Record> @Nullable T decode(byte[] body, Class<T> type) {
     try {
-      return GSON.fromJson(new String(body, UTF_8), type);
-    } catch (RuntimeException malformed) {
+      return Json.parse(body, type);
+    } catch (IllegalArgumentException malformed) {
       return null;
     }
   }

@@ -32,6 +32,7 @@ class ArchitectureTest {
   /// The top-level packages of `core`, lowest first (ADR 41).
   static final List<String> CORE_PACKAGES =
       List.of(
+          "json",
           "agent",
           "snapshot",
           "refusal",
@@ -281,7 +282,7 @@ class ArchitectureTest {
 
   /// Only the peer protocol needs the members and the interfaces of Raft.
   @ArchTest
-  static final ArchRule PORTS_USE_ONLY_THE_AGENTS_OF_CORE =
+  static final ArchRule PORTS_USE_ONLY_THE_LOWEST_PACKAGES_OF_CORE =
       noClasses()
           .that()
           .resideInAPackage("dev.etcdj.server.transport..")

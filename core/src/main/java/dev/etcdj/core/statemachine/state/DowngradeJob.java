@@ -1,13 +1,10 @@
 package dev.etcdj.core.statemachine.state;
 
-import com.google.gson.JsonObject;
-import com.google.gson.JsonParser;
 import dev.etcdj.mvcc.backend.Bucket;
 import dev.etcdj.mvcc.backend.ReadView;
 import dev.etcdj.mvcc.backend.WriteBatch;
 import dev.etcdj.mvcc.schema.RowKeys;
 import dev.etcdj.proto.membershippb.DowngradeInfoSetRequest;
-import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 
 /// Records whether the cluster is being downgraded, and to which version (CLUS-142). The apply loop
@@ -19,13 +16,7 @@ public final class DowngradeJob implements StatePart {
   @Override
   public void load(ReadView view) {
     byte[] stored = view.get(Bucket.CLUSTER, RowKeys.downgrade());
-    target = stored == null ? null : read(stored);
-  }
-
-  private static @Nullable String read(byte[] stored) {
-    JsonObject job =
-        JsonParser.parseString(new String(stored, StandardCharsets.UTF_8)).getAsJsonObject();
-    return job.get("enabled").getAsBoolean() ? job.get("target-version").getAsString() : null;
+    target = stored == null ? null : StoredJson.downgradeTarget(stored);
   }
 
   /// The version to which the cluster is being downgraded, such as `3.6.0`; null if no downgrade is

@@ -1,66 +1,53 @@
 package dev.etcdj.core.statemachine.state;
 
-import com.google.gson.stream.JsonWriter;
+import com.google.gson.annotations.SerializedName;
+import dev.etcdj.core.json.Json;
 import dev.etcdj.proto.membershippb.DowngradeInfoSetRequest;
 import dev.etcdj.raft.log.ConfState;
-import java.io.IOException;
-import java.io.StringWriter;
-import java.io.UncheckedIOException;
-import java.nio.charset.StandardCharsets;
+import java.math.BigInteger;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /// Encodes the values that the backend stores as JSON. Other tools read these values, so the format
 /// must not change: the JSON keys keep the order in this class, there are no spaces, and empty
 /// lists are omitted.
 final class StoredJson {
+  private record Configuration(
+      @Nullable List<BigInteger> voters,
+      @Nullable List<BigInteger> learners,
+      @SerializedName("voters_outgoing") @Nullable List<BigInteger> votersOutgoing,
+      @SerializedName("learners_next") @Nullable List<BigInteger> learnersNext,
+      @SerializedName("auto_leave") boolean autoLeave) {}
+
+  private record DowngradeInfo(@SerializedName("target-version") String target, boolean enabled) {}
+
   private StoredJson() {}
 
   /// Encodes the Raft configuration for the bucket `meta`.
   static byte[] confState(ConfState state) {
-    return write(
-        json -> {
-          ids(json, "voters", state.voters());
-          ids(json, "learners", state.learners());
-          ids(json, "voters_outgoing", state.votersOutgoing());
-          ids(json, "learners_next", state.learnersNext());
-          json.name("auto_leave").value(state.autoLeave());
-        });
+    return Json.bytes(
+        new Configuration(
+            ids(state.voters()),
+            ids(state.learners()),
+            ids(state.votersOutgoing()),
+            ids(state.learnersNext()),
+            state.autoLeave()));
   }
 
   /// Encodes the downgrade state for the bucket `cluster`. When a downgrade has ended, the target
   /// version is stored as an empty string.
   static byte[] downgrade(DowngradeInfoSetRequest request) {
-    return write(
-        json -> {
-          json.name("target-version").value(request.getEnabled() ? request.getVer() : "");
-          json.name("enabled").value(request.getEnabled());
-        });
+    return Json.bytes(
+        new DowngradeInfo(request.getEnabled() ? request.getVer() : "", request.getEnabled()));
   }
 
-  private static void ids(JsonWriter json, String name, List<Long> ids) throws IOException {
-    if (ids.isEmpty()) {
-      return;
-    }
-    json.name(name).beginArray();
-    for (long id : ids) {
-      json.jsonValue(Long.toUnsignedString(id));
-    }
-    json.endArray();
+  /// Decodes the downgrade state. Returns null if no downgrade is in progress.
+  static @Nullable String downgradeTarget(byte[] stored) {
+    DowngradeInfo info = Json.parse(stored, DowngradeInfo.class);
+    return info.enabled() ? info.target() : null;
   }
 
-  private interface Fields {
-    void writeTo(JsonWriter json) throws IOException;
-  }
-
-  private static byte[] write(Fields fields) {
-    StringWriter text = new StringWriter();
-    try (JsonWriter json = new JsonWriter(text)) {
-      json.beginObject();
-      fields.writeTo(json);
-      json.endObject();
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
-    return text.toString().getBytes(StandardCharsets.UTF_8);
+  private static @Nullable List<BigInteger> ids(List<Long> ids) {
+    return ids.isEmpty() ? null : ids.stream().map(Json::unsigned).toList();
   }
 }

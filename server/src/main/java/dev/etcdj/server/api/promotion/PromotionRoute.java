@@ -1,5 +1,6 @@
 package dev.etcdj.server.api.promotion;
 
+import dev.etcdj.core.json.Json;
 import dev.etcdj.core.membership.MemberIds;
 import dev.etcdj.core.membership.Membership;
 import dev.etcdj.core.pipeline.CallExecutor;
@@ -19,6 +20,7 @@ import dev.etcdj.server.transport.http.HttpReply;
 import dev.etcdj.server.transport.peer.PeerIdentity;
 import dev.etcdj.server.transport.peer.PeerServer;
 import io.netty.handler.codec.http.HttpHeaderNames;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
@@ -86,7 +88,7 @@ public record PromotionRoute(Services services, Membership membership) {
     }
     return why.equals(RpcError.LEARNER_NOT_READY.text())
         ? HttpReply.error(412, why)
-        : HttpReply.json(500, "{\"message\":\"Internal Server Error\"}");
+        : HttpReply.json(500, Json.forHttp(Map.of("message", "Internal Server Error")));
   }
 
   private record Origin(HttpCall http, CallExecutor loop) implements CallOrigin {

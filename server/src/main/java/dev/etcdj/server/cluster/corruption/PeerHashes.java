@@ -1,6 +1,5 @@
 package dev.etcdj.server.cluster.corruption;
 
-import com.google.gson.JsonParseException;
 import dev.etcdj.core.membership.Member;
 import dev.etcdj.core.membership.MemberIds;
 import dev.etcdj.core.membership.Membership;
@@ -95,7 +94,7 @@ public final class PeerHashes {
     }
     try {
       return new Answer(member, HashMessage.hash(response.body()), "");
-    } catch (JsonParseException e) {
+    } catch (IllegalArgumentException e) {
       return new Answer(member, null, String.valueOf(e.getMessage()));
     }
   }
@@ -138,12 +137,16 @@ public final class PeerHashes {
   }
 
   static HttpReply answer(byte[] request, KvStore store) {
+    long revision;
+    try {
+      revision = HashMessage.revision(request);
+    } catch (IllegalArgumentException e) {
+      return HttpReply.error(400, "error unmarshalling request");
+    }
     try {
       // The member that asks gives up after its request timeout.
-      HashResult hash = store.hashAtFullSpeed(HashMessage.revision(request));
+      HashResult hash = store.hashAtFullSpeed(revision);
       return HttpReply.json(200, HashMessage.answer(hash));
-    } catch (JsonParseException e) {
-      return HttpReply.error(400, "error unmarshalling request");
     } catch (EtcdException e) {
       // Members hear the store's own words, without what clients see before them.
       return HttpReply.error(400, e.text().replace("etcdserver: ", ""));

@@ -1,7 +1,6 @@
 package dev.etcdj.server.cluster.join;
 
-import com.google.gson.JsonObject;
-import com.google.gson.JsonParser;
+import dev.etcdj.core.json.Json;
 import dev.etcdj.core.membership.Member;
 import dev.etcdj.core.membership.MemberIds;
 import dev.etcdj.core.membership.MemberJson;
@@ -16,12 +15,12 @@ import dev.etcdj.server.durable.MemberStorage;
 import dev.etcdj.server.durable.RunningCluster;
 import dev.etcdj.server.durable.SecondClusterCheck;
 import dev.etcdj.server.durable.StartException;
+import dev.etcdj.server.transport.http.Versions;
 import dev.etcdj.server.transport.peer.PeerClient;
 import dev.etcdj.server.transport.peer.PeerIdentity;
 import dev.etcdj.server.transport.peer.PeerServer;
 import java.net.URI;
 import java.net.UnknownHostException;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -266,10 +265,9 @@ public record RemoteCluster(PeerClient client) implements MemberStorage.Joining 
     for (String url : member.peerUrls()) {
       try {
         byte[] body = get(URI.create(url), "/version", timeoutNanos).body();
-        JsonObject json =
-            JsonParser.parseString(new String(body, StandardCharsets.UTF_8)).getAsJsonObject();
+        Versions.Body told = Json.parse(body, Versions.Body.class);
         return new PeerVersions(
-            member.id(), version(json, "etcdserver"), version(json, "etcdcluster"));
+            member.id(), version(told.etcdserver()), version(told.etcdcluster()));
       } catch (RuntimeException e) {
         // The next URL may work.
         continue;
@@ -278,8 +276,8 @@ public record RemoteCluster(PeerClient client) implements MemberStorage.Joining 
     return null;
   }
 
-  private static @Nullable ReleaseNumber version(JsonObject json, String key) {
-    return json.has(key) ? ReleaseNumber.parse(json.get(key).getAsString()) : null;
+  private static @Nullable ReleaseNumber version(@Nullable String text) {
+    return text == null ? null : ReleaseNumber.parse(text);
   }
 
   private static List<URI> others(InitialCluster listed) {

@@ -1,18 +1,17 @@
 package dev.etcdj.server.cluster.version;
 
-import com.google.gson.JsonObject;
-import com.google.gson.JsonParser;
 import dev.etcdj.core.consensus.propose.Proposer;
 import dev.etcdj.core.consensus.propose.Timers;
 import dev.etcdj.core.consensus.raftnode.RaftHandle;
+import dev.etcdj.core.json.Json;
 import dev.etcdj.core.membership.Member;
 import dev.etcdj.core.membership.Membership;
 import dev.etcdj.core.statemachine.state.DowngradeJob;
 import dev.etcdj.proto.etcdserverpb.InternalRaftRequest;
 import dev.etcdj.proto.membershippb.ClusterVersionSetRequest;
 import dev.etcdj.proto.membershippb.DowngradeInfoSetRequest;
+import dev.etcdj.server.transport.http.Versions;
 import dev.etcdj.server.transport.peer.PeerClient;
-import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -114,13 +113,9 @@ public final class VersionMonitor {
   }
 
   private static @Nullable String serverVersion(PeerClient.Response response) {
-    if (response.status() != 200) {
-      return null;
-    }
-    JsonObject json =
-        JsonParser.parseString(new String(response.body(), StandardCharsets.UTF_8))
-            .getAsJsonObject();
-    return json.get("etcdserver").getAsString();
+    return response.status() == 200
+        ? Json.parse(response.body(), Versions.Body.class).etcdserver()
+        : null;
   }
 
   private void decide(List<@Nullable ReleaseNumber> versions) {

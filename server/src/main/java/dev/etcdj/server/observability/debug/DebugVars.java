@@ -1,19 +1,23 @@
 package dev.etcdj.server.observability.debug;
 
-import com.google.gson.stream.JsonWriter;
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.google.common.collect.ImmutableMap;
 import com.sun.management.UnixOperatingSystemMXBean;
+import dev.etcdj.core.json.Json;
 import dev.etcdj.proto.etcdserverpb.StatusResponse;
 import dev.etcdj.server.transport.http.HttpReply;
-import dev.etcdj.server.transport.http.Json;
 import dev.etcdj.server.transport.http.Route;
-import java.io.IOException;
 import java.lang.management.GarbageCollectorMXBean;
 import java.lang.management.ManagementFactory;
 import java.lang.management.MemoryUsage;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 
 /// `GET /debug/vars`: what the process and its raft stand at, under the names that etcd gives them.
 /// Of Go's memory statistics there are those that the JVM has too.
@@ -30,34 +34,34 @@ public final class DebugVars {
     return new Route.Buffered(
         0,
         _ -> {
-          HttpReply reply = HttpReply.json(200, Json.of(this::write) + "\n");
+          byte[] body = (Json.forHttp(variables()) + "\n").getBytes(UTF_8);
           return CompletableFuture.completedFuture(
-              HttpReply.of(200, "application/json; charset=utf-8", reply.body()));
+              HttpReply.of(200, "application/json; charset=utf-8", body));
         });
   }
 
-  private void write(JsonWriter json) throws IOException {
-    json.beginObject().name("cmdline").beginArray();
+  private Map<String, Object> variables() {
+    Map<String, Object> variables = new LinkedHashMap<>();
+    variables.put("cmdline", commandLine());
+    if (ManagementFactory.getOperatingSystemMXBean() instanceof UnixOperatingSystemMXBean system) {
+      variables.put("file_descriptor_limit", system.getMaxFileDescriptorCount());
+    }
+    variables.put("memstats", memory());
+    variables.put("raft.status", raft(status.get()));
+    return variables;
+  }
+
+  private static List<String> commandLine() {
     ProcessHandle.Info process = ProcessHandle.current().info();
-    json.value(process.command().orElse(""));
     List<String> arguments = new ArrayList<>(List.of(process.arguments().orElse(new String[0])));
     // The JVM's options may hold credentials, as in -Daws.secretAccessKey.
     arguments.removeAll(ManagementFactory.getRuntimeMXBean().getInputArguments());
-    for (String argument : SecretArguments.redact(arguments)) {
-      json.value(argument);
-    }
-    json.endArray();
-    if (ManagementFactory.getOperatingSystemMXBean() instanceof UnixOperatingSystemMXBean system) {
-      json.name("file_descriptor_limit").value(system.getMaxFileDescriptorCount());
-    }
-    json.name("memstats");
-    memory(json);
-    json.name("raft.status");
-    raft(json, status.get());
-    json.endObject();
+    return Stream.concat(
+            Stream.of(process.command().orElse("")), SecretArguments.redact(arguments).stream())
+        .toList();
   }
 
-  private static void memory(JsonWriter json) throws IOException {
+  private static Map<String, Long> memory() {
     MemoryUsage heap = ManagementFactory.getMemoryMXBean().getHeapMemoryUsage();
     MemoryUsage other = ManagementFactory.getMemoryMXBean().getNonHeapMemoryUsage();
     long collections = 0;
@@ -66,37 +70,32 @@ public final class DebugVars {
       collections += Math.max(0, collector.getCollectionCount());
       pauseMillis += Math.max(0, collector.getCollectionTime());
     }
-    json.beginObject()
-        .name("Alloc")
-        .value(heap.getUsed())
-        .name("Sys")
-        .value(heap.getCommitted() + other.getCommitted())
-        .name("HeapAlloc")
-        .value(heap.getUsed())
-        .name("HeapSys")
-        .value(heap.getCommitted())
-        .name("NumGC")
-        .value(collections)
-        .name("PauseTotalNs")
-        .value(pauseMillis * 1_000_000)
-        .endObject();
+    return ImmutableMap.of(
+        "Alloc",
+        heap.getUsed(),
+        "Sys",
+        heap.getCommitted() + other.getCommitted(),
+        "HeapAlloc",
+        heap.getUsed(),
+        "HeapSys",
+        heap.getCommitted(),
+        "NumGC",
+        collections,
+        "PauseTotalNs",
+        pauseMillis * 1_000_000);
   }
 
-  private static void raft(JsonWriter json, StatusResponse status) throws IOException {
+  private record RaftStatus(
+      String id, long term, long commit, String lead, String raftState, long applied) {}
+
+  private static RaftStatus raft(StatusResponse status) {
     long self = status.getHeader().getMemberId();
-    json.beginObject()
-        .name("id")
-        .value(Long.toHexString(self))
-        .name("term")
-        .value(status.getRaftTerm())
-        .name("commit")
-        .value(status.getRaftIndex())
-        .name("lead")
-        .value(Long.toHexString(status.getLeader()))
-        .name("raftState")
-        .value(status.getLeader() == self ? "StateLeader" : "StateFollower")
-        .name("applied")
-        .value(status.getRaftAppliedIndex())
-        .endObject();
+    return new RaftStatus(
+        Long.toHexString(self),
+        status.getRaftTerm(),
+        status.getRaftIndex(),
+        Long.toHexString(status.getLeader()),
+        status.getLeader() == self ? "StateLeader" : "StateFollower",
+        status.getRaftAppliedIndex());
   }
 }

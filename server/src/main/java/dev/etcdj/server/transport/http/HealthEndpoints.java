@@ -1,5 +1,6 @@
 package dev.etcdj.server.transport.http;
 
+import dev.etcdj.core.json.Json;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
@@ -101,18 +102,12 @@ public final class HealthEndpoints {
         .thenApply(failure -> health(failure == null ? "" : "RANGE ERROR:" + failure));
   }
 
+  private record Health(String health, String reason) {}
+
   private HttpReply health(String reason) {
     boolean healthy = reason.isEmpty();
     counts.health(healthy);
-    String json =
-        Json.of(
-            out ->
-                out.beginObject()
-                    .name("health")
-                    .value(String.valueOf(healthy))
-                    .name("reason")
-                    .value(reason)
-                    .endObject());
+    String json = Json.forHttp(new Health(String.valueOf(healthy), reason));
     if (!healthy) {
       log.atWarn().addKeyValue("output", json).log("/health error");
       return HttpReply.error(503, json);

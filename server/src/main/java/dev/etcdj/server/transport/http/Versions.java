@@ -1,10 +1,17 @@
 package dev.etcdj.server.transport.http;
 
+import static java.util.Objects.requireNonNullElse;
+
+import dev.etcdj.core.json.Json;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /// What `/version` tells (MAINT-110). Any thread.
 public interface Versions {
+  /// The response. Another member may omit a key.
+  record Body(
+      @Nullable String etcdserver, @Nullable String etcdcluster, @Nullable String storage) {}
+
   /// Release of this server, e.g. `3.7.1`.
   String server();
 
@@ -22,17 +29,10 @@ public interface Versions {
 
   /// The answer's body.
   default String toJson() {
-    String cluster = cluster();
-    String storage = storage();
-    return Json.of(
-        out ->
-            out.beginObject()
-                .name("etcdserver")
-                .value(server())
-                .name("etcdcluster")
-                .value(cluster == null ? "not_decided" : cluster)
-                .name("storage")
-                .value(storage == null ? "unknown" : storage)
-                .endObject());
+    return Json.forHttp(
+        new Body(
+            server(),
+            requireNonNullElse(cluster(), "not_decided"),
+            requireNonNullElse(storage(), "unknown")));
   }
 }

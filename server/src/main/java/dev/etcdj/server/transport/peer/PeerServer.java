@@ -1,15 +1,14 @@
 package dev.etcdj.server.transport.peer;
 
-import com.google.gson.stream.JsonWriter;
 import dev.etcdj.core.consensus.peer.PeerCalls;
 import dev.etcdj.core.membership.Member;
+import dev.etcdj.core.membership.MemberJson;
 import dev.etcdj.core.membership.Membership;
 import dev.etcdj.server.transport.http.ConnectionLimit;
 import dev.etcdj.server.transport.http.EventLoops;
 import dev.etcdj.server.transport.http.HttpReply;
 import dev.etcdj.server.transport.http.HttpServerHandler;
 import dev.etcdj.server.transport.http.HttpServerOptions;
-import dev.etcdj.server.transport.http.Json;
 import dev.etcdj.server.transport.http.ListenPoint;
 import dev.etcdj.server.transport.http.Listener;
 import dev.etcdj.server.transport.http.Route;
@@ -143,39 +142,8 @@ public final class PeerServer implements AutoCloseable {
 
   /// The member list as joining members read it (CLUS-115).
   public static HttpReply members(List<Member> members) {
-    String json =
-        Json.of(
-            out -> {
-              out.beginArray();
-              for (Member member : members) {
-                write(member, out);
-              }
-              out.endArray();
-            });
+    String json = MemberJson.encodeList(members);
     return HttpReply.of(200, "application/json", (json + "\n").getBytes(StandardCharsets.UTF_8));
-  }
-
-  private static void write(Member member, JsonWriter out) throws IOException {
-    out.beginObject().name("id").jsonValue(Long.toUnsignedString(member.id()));
-    urls("peerURLs", member.peerUrls(), out);
-    if (member.learner()) {
-      out.name("isLearner").value(true);
-    }
-    if (!member.name().isEmpty()) {
-      out.name("name").value(member.name());
-    }
-    if (!member.clientUrls().isEmpty()) {
-      urls("clientURLs", member.clientUrls(), out);
-    }
-    out.endObject();
-  }
-
-  private static void urls(String name, List<String> urls, JsonWriter out) throws IOException {
-    out.name(name).beginArray();
-    for (String url : urls) {
-      out.value(url);
-    }
-    out.endArray();
   }
 
   /// Stops listening and closes all accepted connections. The event loops are the caller's.

@@ -1,5 +1,7 @@
 package dev.etcdj.server.transport.peer;
 
+import com.google.gson.annotations.SerializedName;
+import dev.etcdj.core.json.Json;
 import dev.etcdj.core.membership.Membership;
 import dev.etcdj.raft.message.Message;
 import dev.etcdj.server.transport.http.HttpCall;
@@ -20,6 +22,7 @@ import io.netty.handler.codec.http.HttpResponseStatus;
 import io.netty.handler.codec.http.HttpVersion;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
@@ -153,7 +156,7 @@ final class RaftRoutes {
   }
 
   private static HttpReply forbidden(String text) {
-    return HttpReply.json(403, "{\"message\":\"" + text + "\"}");
+    return HttpReply.json(403, Json.forHttp(Map.of("message", text)));
   }
 
   private Route.Body openStream(Route.HttpExchange exchange, HttpRequest head) {
@@ -231,12 +234,14 @@ final class RaftRoutes {
     public void aborted() {}
   }
 
+  private record Probe(@SerializedName("OK") boolean ok, @SerializedName("Now") String now) {}
+
   private CompletableFuture<HttpReply> probe(HttpCall call) {
     String now = context.wallClock().instant().toString();
     return CompletableFuture.completedFuture(
         HttpReply.of(
             200,
             "text/plain; charset=utf-8",
-            ("{\"OK\":true,\"Now\":\"" + now + "\"}\n").getBytes(StandardCharsets.UTF_8)));
+            (Json.forHttp(new Probe(true, now)) + "\n").getBytes(StandardCharsets.UTF_8)));
   }
 }

@@ -1,7 +1,8 @@
-package dev.etcdj.server.transport.http;
+package dev.etcdj.core.json;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -20,24 +21,21 @@ class JsonTest {
           ü/€          | "ü/€"
           """)
   void strings(String text, String json) {
-    assertEquals(json, Json.of(out -> out.value(text)));
+    assertEquals(json, Json.forHttp(text));
   }
 
   @Test
   void controlCharacters() {
     assertEquals(
         "\"\\n\\r\\t\\b\\f\\u0000\\u001f\\u2028\\u2029\u007f\"",
-        Json.of(out -> out.value("\n\r\t\b\f\0\u001f\u2028\u2029\u007f")));
+        Json.forHttp("\n\r\t\b\f\0\u001f\u2028\u2029\u007f"));
   }
 
+  private record Fields(String b, String omitted, List<String> a) {}
+
   @Test
-  void objectsHaveNoWhiteSpace() {
+  void aRecordKeepsItsOrderAndHasNoWhiteSpace() {
     assertEquals(
-        "{\"a\":\"\",\"b\":[\"x\",\"y\"]}",
-        Json.of(
-            out -> {
-              out.beginObject().name("a").value("").name("b").beginArray();
-              out.value("x").value("y").endArray().endObject();
-            }));
+        "{\"b\":\"\",\"a\":[\"x\",\"y\"]}", Json.forHttp(new Fields("", null, List.of("x", "y"))));
   }
 }
