@@ -41,6 +41,8 @@ module dev.etcdj.proto {
       etcd.j.core,
       etcd.j.server;
   exports dev.etcdj.proto.wire to
+      dev.etcdj.client,
+      dev.etcdj.mvcc,
       etcd.j.core,
       etcd.j.server;
 }

@@ -6,6 +6,7 @@ import dev.etcdj.mvcc.StoreUsage.Listing;
 import dev.etcdj.mvcc.StoreUsage.Prefix;
 import dev.etcdj.mvcc.index.IndexSums;
 import dev.etcdj.mvcc.index.IndexSums.Sums;
+import dev.etcdj.proto.wire.Prefixes;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.PriorityQueue;
@@ -104,7 +105,7 @@ final class PrefixSearch {
 
   private void probeFrom(byte[] first) {
     long distance = Math.max(1, total.totalBytes() / effort.probes());
-    long end = sums.before(StoreUsage.end(base)).totalBytes();
+    long end = sums.before(Prefixes.end(base)).totalBytes();
     for (long offset = sums.before(first).totalBytes(); offset < end; ) {
       byte[] key = sums.keyAt(offset);
       byte[] skipTo = visit(key, distance);
@@ -131,7 +132,7 @@ final class PrefixSearch {
         boolean taken = offer(prefix, level, minBytes);
         more |= !taken;
         if (!taken || level == depth) {
-          return StoreUsage.end(prefix);
+          return Prefixes.end(prefix);
         }
       }
     }
@@ -144,7 +145,7 @@ final class PrefixSearch {
     if (bytes.length > MAX_PREFIX_BYTES) {
       return false;
     }
-    Sums under = sums.before(StoreUsage.end(bytes)).minus(sums.before(bytes));
+    Sums under = sums.before(Prefixes.end(bytes)).minus(sums.before(bytes));
     Prefix prefix =
         new Prefix(
             UnsafeByteOperations.unsafeWrap(bytes),

@@ -7,10 +7,9 @@ import dev.etcdj.proto.etcdjpb.PrefixUsage;
 import dev.etcdj.proto.etcdjpb.UsageRequest;
 import dev.etcdj.proto.etcdjpb.UsageResponse;
 import dev.etcdj.proto.text.KeySeparators;
-import java.util.Arrays;
+import dev.etcdj.proto.wire.Prefixes;
 import java.util.List;
 import java.util.function.IntPredicate;
-import org.jspecify.annotations.Nullable;
 
 /// The keys and bytes under any prefix, at one moment. The figures come from sums in the key index,
 /// so they are exact, read no value, and need no memory for each prefix. Immutable; any thread.
@@ -68,7 +67,7 @@ public final class StoreUsage {
   /// Everything that begins with `prefix`. Costs O(log n).
   public Prefix of(ByteString prefix) {
     byte[] bytes = prefix.toByteArray();
-    Sums under = sums.before(end(bytes)).minus(sums.before(start(bytes)));
+    Sums under = sums.before(Prefixes.end(bytes)).minus(sums.before(start(bytes)));
     return new Prefix(prefix, 0, under.keys(), under.liveBytes(), under.historyBytes());
   }
 
@@ -124,17 +123,5 @@ public final class StoreUsage {
   /// The least key that begins with `prefix`.
   static byte[] start(byte[] prefix) {
     return prefix.length == 0 ? LEAST_KEY : prefix;
-  }
-
-  /// The least key after all that begin with `prefix`; null if there is none.
-  static byte @Nullable [] end(byte[] prefix) {
-    for (int last = prefix.length - 1; last >= 0; last--) {
-      if (prefix[last] != (byte) 0xff) {
-        byte[] end = Arrays.copyOf(prefix, last + 1);
-        end[last]++;
-        return end;
-      }
-    }
-    return null;
   }
 }

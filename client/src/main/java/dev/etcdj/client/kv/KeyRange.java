@@ -1,6 +1,7 @@
 package dev.etcdj.client.kv;
 
 import com.google.protobuf.ByteString;
+import dev.etcdj.proto.wire.Prefixes;
 
 /// The keys that a request applies to.
 ///
@@ -33,24 +34,11 @@ public record KeyRange(ByteString key, ByteString end) {
     if (prefix.isEmpty()) {
       return all();
     }
-    return new KeyRange(prefix, behindPrefix(prefix));
+    return new KeyRange(prefix, Prefixes.rangeEnd(prefix));
   }
 
   /// Every key.
   public static KeyRange all() {
     return new KeyRange(ZERO, ZERO);
-  }
-
-  /// The smallest key above all keys with this prefix. There is none when every byte is 0xff.
-  private static ByteString behindPrefix(ByteString prefix) {
-    for (int i = prefix.size() - 1; i >= 0; i--) {
-      byte last = prefix.byteAt(i);
-      if (last != (byte) 0xff) {
-        byte[] end = prefix.substring(0, i + 1).toByteArray();
-        end[i] = (byte) (last + 1);
-        return ByteString.copyFrom(end);
-      }
-    }
-    return ZERO;
   }
 }

@@ -1,5 +1,7 @@
 package dev.etcdj.mvcc.schema;
 
+import static com.google.protobuf.CodedOutputStream.computeUInt64SizeNoTag;
+
 import com.google.protobuf.ByteString;
 import java.util.Arrays;
 
@@ -80,7 +82,7 @@ public final class WireKeyValue {
                 + numberSize(createRevision)
                 + numberSize(modRevision)
                 + numberSize(version)
-                + (valueLength == 0 ? 0 : 1 + varintSize(valueLength) + valueLength)
+                + (valueLength == 0 ? 0 : 1 + computeUInt64SizeNoTag(valueLength) + valueLength)
                 + numberSize(lease)];
     int at = putKey(to, key, keyLength);
     at = putNumber(to, at, CREATE_REVISION, createRevision);
@@ -133,7 +135,7 @@ public final class WireKeyValue {
     // The missing bytes are the field's tag, the length as a varint, and the value.
     int afterTag = wholeLength - end - 1;
     int lengthBytes = 1;
-    while (afterTag > lengthBytes && varintSize(afterTag - lengthBytes) > lengthBytes) {
+    while (afterTag > lengthBytes && computeUInt64SizeNoTag(afterTag - lengthBytes) > lengthBytes) {
       lengthBytes++;
     }
     return afterTag - lengthBytes;
@@ -228,7 +230,7 @@ public final class WireKeyValue {
   }
 
   private static int keySize(int length) {
-    return length == 0 ? 0 : 1 + varintSize(length) + length;
+    return length == 0 ? 0 : 1 + computeUInt64SizeNoTag(length) + length;
   }
 
   private static int putKey(byte[] to, byte[] key, int length) {
@@ -242,7 +244,7 @@ public final class WireKeyValue {
   }
 
   private static int numberSize(long number) {
-    return number == 0 ? 0 : 1 + varintSize(number);
+    return number == 0 ? 0 : 1 + computeUInt64SizeNoTag(number);
   }
 
   private static int putNumber(byte[] to, int at, int tag, long number) {
@@ -253,11 +255,8 @@ public final class WireKeyValue {
     return putVarint(to, at + 1, number);
   }
 
-  private static int varintSize(long number) {
-    return (70 - Long.numberOfLeadingZeros(number | 1)) / 7;
-  }
-
-  private static int putVarint(byte[] to, int start, long number) {
+  /// Writes `number` as a varint at `start`, and returns the position after it.
+  public static int putVarint(byte[] to, int start, long number) {
     int at = start;
     long left = number;
     while ((left & ~0x7fL) != 0) {

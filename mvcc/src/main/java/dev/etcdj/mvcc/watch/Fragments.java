@@ -1,5 +1,7 @@
 package dev.etcdj.mvcc.watch;
 
+import static com.google.protobuf.CodedOutputStream.computeUInt64SizeNoTag;
+
 import dev.etcdj.proto.check.OwnedBy;
 import java.util.ArrayDeque;
 import java.util.List;
@@ -80,11 +82,11 @@ final class Fragments {
   }
 
   private static long fixedBytes(long watchId, long revision) {
-    int id = watchId == 0 ? 0 : 1 + WatchEvent.varintBytes(watchId);
-    return HEADER_BYTES + 1 + WatchEvent.varintBytes(revision) + id;
+    int id = watchId == 0 ? 0 : 1 + computeUInt64SizeNoTag(watchId);
+    return HEADER_BYTES + 1 + computeUInt64SizeNoTag(revision) + id;
   }
 
   static long eventBytes(EncodedEvent event) {
-    return 1 + WatchEvent.varintBytes(event.size()) + event.size();
+    return 1 + computeUInt64SizeNoTag(event.size()) + event.size();
   }
 }

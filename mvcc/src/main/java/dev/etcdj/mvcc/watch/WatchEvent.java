@@ -1,8 +1,11 @@
 package dev.etcdj.mvcc.watch;
 
+import static com.google.protobuf.CodedOutputStream.computeUInt64SizeNoTag;
+
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import dev.etcdj.mvcc.StoreEvent;
+import dev.etcdj.mvcc.schema.WireKeyValue;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import java.nio.ByteBuffer;
@@ -62,7 +65,7 @@ final class WatchEvent {
   WatchEvent(StoreEvent event) {
     byte[] kv = event.keyValue();
     int length = event.key().size();
-    int from = 1 + varintBytes(length);
+    int from = 1 + computeUInt64SizeNoTag(length);
     boolean inside = kv.length >= from + length && kv[0] == KEY_TAG && readVarint(kv, 1) == length;
     this.revision = event.revision().main();
     this.delete = event.delete();
@@ -168,25 +171,17 @@ final class WatchEvent {
 
   /// Key and mod_revision; a stored tombstone does not hold the latter (WATCH-40, KV-8).
   private byte[] deletedKeyValue() {
-    byte[] to = new byte[2 + varintBytes(keyLength) + keyLength + varintBytes(revision)];
+    byte[] to =
+        new byte
+            [2 + computeUInt64SizeNoTag(keyLength) + keyLength + computeUInt64SizeNoTag(revision)];
     to[0] = KEY_TAG;
-    int at = putVarint(to, 1, keyLength);
+    int at = WireKeyValue.putVarint(to, 1, keyLength);
     System.arraycopy(keyHolder, keyFrom, to, at, keyLength);
     at += keyLength;
     to[at++] = MOD_REVISION_TAG;
-    at = putVarint(to, at, revision);
+    at = WireKeyValue.putVarint(to, at, revision);
     assert at == to.length;
     return to;
-  }
-
-  private static int putVarint(byte[] to, int start, long value) {
-    int at = start;
-    long rest = value;
-    for (; rest > 0x7f; rest >>>= 7) {
-      to[at++] = (byte) (rest | 0x80);
-    }
-    to[at++] = (byte) rest;
-    return at;
   }
 
   private static int readVarint(byte[] from, int start) {
@@ -199,10 +194,5 @@ final class WatchEvent {
       }
     }
     return -1;
-  }
-
-  /// Bytes of `value` as a varint.
-  static int varintBytes(long value) {
-    return value == 0 ? 1 : (70 - Long.numberOfLeadingZeros(value)) / 7;
   }
 }

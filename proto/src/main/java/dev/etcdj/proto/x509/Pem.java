@@ -50,7 +50,11 @@ public final class Pem {
   /// The first private key of a file: PKCS#8, PKCS#1 (RSA) or SEC 1 (EC), not encrypted. As in Go,
   /// the content decides the form, not the label.
   public static PrivateKey privateKey(Path file) throws IOException {
-    byte[] content = read(file);
+    return privateKey(read(file), file.toString());
+  }
+
+  /// As [#privateKey(Path)], for a file that has been read. `file` names it in errors.
+  public static PrivateKey privateKey(byte[] content, String file) throws IOException {
     List<byte[]> blocks = blocks(content, "(RSA |EC |ED25519 )?PRIVATE KEY");
     if (blocks.isEmpty()) {
       boolean encrypted = text(content).contains("ENCRYPTED");

@@ -2,7 +2,7 @@
 ///
 /// Read in this order: `port` (the client port), `http` (HTTP/1.1, listeners and event loops, also
 /// for the peer port), `direct` (the fast path for gRPC), `call` (what the port shares with the
-/// services), `grpcnetty` (the uses of grpc-java's internals), `tls`, `keys` and `dial`.
+/// services), `grpcnetty` (the uses of grpc-java's internals), `tls` and `dial`.
 /// `peer` is the protocol between members. `tcpproxy` is the TCP gateway, which is not part of a
 /// member.
 ///

@@ -94,7 +94,6 @@ class ArchitectureTest {
     "dev.etcdj.mvcc.backend..",
     "dev.etcdj.mvcc.bbolt..",
     "dev.etcdj.server.durable",
-    "dev.etcdj.server.transport.keys..",
     "dev.etcdj.server.backup.archive..",
     "dev.etcdj.server.backup.store..",
     "dev.etcdj.server.durable.convert..",

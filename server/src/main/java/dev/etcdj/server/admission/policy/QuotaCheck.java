@@ -11,6 +11,7 @@ import dev.etcdj.core.statemachine.state.ReplicatedState;
 import dev.etcdj.mvcc.txn.OpResult;
 import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.proto.status.RpcError;
+import dev.etcdj.proto.wire.Prefixes;
 import dev.etcdj.server.admission.quota.Demand;
 import dev.etcdj.server.admission.quota.PrefixQuotas;
 import dev.etcdj.server.admission.quota.QuotaFile.Limit;
@@ -91,7 +92,7 @@ final class QuotaCheck {
 
   private EtcdException exceeded(Limit limit, AuthState auth, AuthInfo who) {
     ByteString key = limit.prefix().isEmpty() ? ZERO : limit.prefix();
-    ByteString end = limit.prefix().isEmpty() ? ZERO : end(limit.prefix());
+    ByteString end = limit.prefix().isEmpty() ? ZERO : Prefixes.rangeEnd(limit.prefix());
     boolean mayKnow =
         permits(auth, who, new Permission.Write(key, end))
             || permits(auth, who, new Permission.Read(key, end));
@@ -106,12 +107,5 @@ final class QuotaCheck {
 
   private boolean permits(AuthState auth, AuthInfo who, Permission needed) {
     return auth.refusal(who, needed, state.leases()) == null;
-  }
-
-  /// A quota's prefix is UTF-8, which has no byte 0xff, so the last byte can always be raised.
-  private static ByteString end(ByteString prefix) {
-    byte[] end = prefix.toByteArray();
-    end[end.length - 1]++;
-    return ByteString.copyFrom(end);
   }
 }

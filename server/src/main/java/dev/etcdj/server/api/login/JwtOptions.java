@@ -12,9 +12,10 @@ import com.nimbusds.jose.crypto.RSASSASigner;
 import com.nimbusds.jose.crypto.RSASSAVerifier;
 import com.nimbusds.jose.crypto.opts.AllowWeakRSAKey;
 import com.nimbusds.jose.jwk.Curve;
+import dev.etcdj.proto.x509.Pem;
 import dev.etcdj.server.config.Durations;
-import dev.etcdj.server.transport.keys.KeyFiles;
-import dev.etcdj.server.transport.keys.PemKeys;
+import java.io.IOException;
+import java.nio.file.Path;
 import java.security.Key;
 import java.security.PrivateKey;
 import java.security.PublicKey;
@@ -49,12 +50,14 @@ public record JwtOptions(
     }
     JWSAlgorithm algorithm = JWSAlgorithm.parse(method);
     Duration ttl = Duration.ofNanos(Durations.parse(options.getOrDefault("ttl", DEFAULT_TTL)));
-    byte[] privateFile = file(options.get("priv-key"));
-    byte[] publicFile = file(options.get("pub-key"));
     try {
+      byte[] privateFile = file(options.get("priv-key"));
+      byte[] publicFile = file(options.get("pub-key"));
       return JWSAlgorithm.Family.HMAC_SHA.contains(algorithm)
           ? withSecret(algorithm, privateFile, ttl)
           : withKeyPair(algorithm, privateFile, publicFile, ttl);
+    } catch (IOException e) {
+      throw new IllegalArgumentException(e.getMessage(), e);
     } catch (JOSEException e) {
       throw new IllegalArgumentException("auth: invalid key: " + e.getMessage(), e);
     }
@@ -76,8 +79,9 @@ public record JwtOptions(
       byte @Nullable [] privateFile,
       byte @Nullable [] publicFile,
       Duration ttl)
-      throws JOSEException {
-    PrivateKey signing = privateFile == null ? null : PemKeys.privateKey(privateFile);
+      throws JOSEException, IOException {
+    PrivateKey signing =
+        privateFile == null ? null : Pem.privateKey(privateFile, "the file of priv-key");
     PublicKey given = publicFile == null ? null : PemKeys.publicKey(publicFile);
     requireKind(algorithm, signing, "private");
     requireKind(algorithm, given, "public");
@@ -109,8 +113,8 @@ public record JwtOptions(
     };
   }
 
-  private static byte @Nullable [] file(@Nullable String path) {
-    return path == null || path.isEmpty() ? null : KeyFiles.read(path);
+  private static byte @Nullable [] file(@Nullable String path) throws IOException {
+    return path == null || path.isEmpty() ? null : Pem.read(Path.of(path));
   }
 
   private static void requireKind(JWSAlgorithm algorithm, @Nullable Key key, String which) {

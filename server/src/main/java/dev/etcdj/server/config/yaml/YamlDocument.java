@@ -23,6 +23,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.yaml.snakeyaml.LoaderOptions;
@@ -39,7 +40,6 @@ import org.yaml.snakeyaml.nodes.Tag;
 import org.yaml.snakeyaml.parser.ParserImpl;
 import org.yaml.snakeyaml.reader.StreamReader;
 import org.yaml.snakeyaml.resolver.Resolver;
-import org.yaml.snakeyaml.scanner.ScannerException;
 
 /// The first document of a YAML text, with the values that etcd's YAML library (go-yaml 2) gives
 /// it. SnakeYAML parses the syntax; its own values differ: `0o17` would be a string, `12:30` a
@@ -57,9 +57,9 @@ public final class YamlDocument {
   private static final Pattern FLOAT =
       Pattern.compile("[-+]?(\\.[0-9]+|[0-9]+(\\.[0-9]*)?)([eE][-+]?[0-9]+)?");
 
-  /// A line's indentation and key. Text from a web page has no-break spaces there.
-  private static final Pattern LINE_START =
-      Pattern.compile("(?m)^[- \u00a0]*+([\\w-]++:[ \u00a0]++)?");
+  /// A line's indentation and key. Text from a web page has no-break spaces there, which would
+  /// become part of the key. YAML allows a tab after the key, where SnakeYAML takes only spaces.
+  private static final Pattern LINE_START = Pattern.compile("(?m)^[- \u00a0]*+([\\w-]++:\\h++)?");
 
   /// An anchored node is converted once, however many aliases name it.
   private final Map<Node, @Nullable Object> converted = new IdentityHashMap<>();
@@ -92,7 +92,9 @@ public final class YamlDocument {
       if (bytes.length > MAX_BYTES) {
         throw refused("read %s: a configuration file has at most 1 MiB".formatted(file));
       }
-      return parse(TextFiles.decodeStrictly(bytes));
+      Matcher lines = LINE_START.matcher(TextFiles.decodeStrictly(bytes));
+      return new YamlDocument()
+          .content(composer(lines.replaceAll(start -> start.group().replaceAll("\\h", " "))));
     } catch (CharacterCodingException e) {
       throw refused(
           "error converting YAML to JSON: yaml: %s is not valid UTF-8: save it as UTF-8"
@@ -132,25 +134,6 @@ public final class YamlDocument {
     return value instanceof String || value instanceof Plain ? value.toString() : null;
   }
 
-  /// @throws YAMLException when the text is not YAML
-  private static Content parse(String text) {
-    StringBuilder source =
-        new StringBuilder(
-            LINE_START.matcher(text).replaceAll(start -> start.group().replace('\u00a0', ' ')));
-    while (true) {
-      try {
-        return new YamlDocument().content(composer(source.toString()));
-      } catch (ScannerException e) {
-        int at = source.offsetByCodePoints(0, e.getProblemMark().getIndex());
-        if (at > 0 && source.indexOf("\\'", at - 1) == at - 1) {
-          source.deleteCharAt(at - 1); // an escape that only go-yaml knows
-        } else if (!replaceSeparatingTabs(source, at)) {
-          throw e;
-        }
-      }
-    }
-  }
-
   private Content content(Composer documents) {
     Object root = documents.checkNode() ? value(documents.getNode()) : null;
     if (hasMore(documents)) {
@@ -188,38 +171,6 @@ public final class YamlDocument {
           }
         };
     return new Composer(new ParserImpl(new StreamReader(text), options), resolver, options);
-  }
-
-  /// YAML allows tabs between tokens, where SnakeYAML takes only spaces. Tabs that indent a block
-  /// stay errors, because their depth is unknown.
-  ///
-  /// @param at where the scanner stopped
-  /// @return whether there were such tabs
-  private static boolean replaceSeparatingTabs(StringBuilder source, int at) {
-    int start = at;
-    while (start > 0 && isBlank(source.charAt(start - 1))) {
-      start--;
-    }
-    int end = at;
-    while (end < source.length() && isBlank(source.charAt(end))) {
-      end++;
-    }
-    if (end == at || !source.substring(start, end).contains("\t")) {
-      return false;
-    }
-    boolean startsLine = start == 0 || "\r\n".indexOf(source.charAt(start - 1)) >= 0;
-    boolean endsLine = end == source.length() || "#\r\n".indexOf(source.charAt(end)) >= 0;
-    // Only between brackets does the scanner pass a tab, and then stop at the space after it.
-    boolean inBrackets = source.charAt(at) == ' ';
-    if (startsLine && !endsLine && !inBrackets) {
-      return false;
-    }
-    source.replace(start, end, " ".repeat(end - start));
-    return true;
-  }
-
-  private static boolean isBlank(char c) {
-    return c == ' ' || c == '\t';
   }
 
   private @Nullable Object value(Node node) {

@@ -11,6 +11,7 @@ import dev.etcdj.proto.etcdserverpb.WatchCreateRequest;
 import dev.etcdj.proto.etcdserverpb.WatchGrpc;
 import dev.etcdj.proto.etcdserverpb.WatchRequest;
 import dev.etcdj.proto.etcdserverpb.WatchResponse;
+import dev.etcdj.proto.wire.Prefixes;
 import dev.etcdj.proto.x509.ChainTrustManager;
 import dev.etcdj.proto.x509.ChainVerifier;
 import dev.etcdj.proto.x509.DiallingProvider;
@@ -130,15 +131,11 @@ final class MemberRegistry implements AutoCloseable {
     RangeRequest request =
         RangeRequest.newBuilder()
             .setKey(ByteString.copyFromUtf8(prefix))
-            .setRangeEnd(endOf(prefix))
+            .setRangeEnd(Prefixes.rangeEnd(ByteString.copyFromUtf8(prefix)))
             .setSortTarget(RangeRequest.SortTarget.CREATE)
             .setSortOrder(RangeRequest.SortOrder.ASCEND)
             .build();
     return call(endpoint -> stub(KVGrpc.newBlockingStub(endpoint), endpoint).range(request));
-  }
-
-  private static ByteString endOf(String prefix) {
-    return ByteString.copyFromUtf8(prefix.substring(0, prefix.length() - 1) + (char) ('/' + 1));
   }
 
   void put(String key, String value) {
@@ -176,7 +173,7 @@ final class MemberRegistry implements AutoCloseable {
             .setCreateRequest(
                 WatchCreateRequest.newBuilder()
                     .setKey(ByteString.copyFromUtf8(prefix))
-                    .setRangeEnd(endOf(prefix))
+                    .setRangeEnd(Prefixes.rangeEnd(ByteString.copyFromUtf8(prefix)))
                     .setStartRevision(revision + 1))
             .build());
     var _ = changed.completeOnTimeout(null, WATCH_SECONDS, TimeUnit.SECONDS).join();

@@ -7,6 +7,7 @@ import dev.etcdj.proto.check.OwnedBy;
 import dev.etcdj.proto.etcdjpb.HistoryEvent;
 import dev.etcdj.proto.etcdjpb.HistoryLoss;
 import dev.etcdj.proto.status.EtcdException;
+import dev.etcdj.proto.wire.Prefixes;
 import dev.etcdj.server.observability.history.DeleteCounter.Deletes;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -76,14 +77,8 @@ public final class KeyLosses {
     if (revision == 0) {
       return store.usage().of(prefix).keys();
     }
-    ByteString zero = ByteString.copyFrom(new byte[1]);
-    RangeQuery query = RangeQuery.of(zero, zero);
-    if (!prefix.isEmpty()) {
-      // The last byte is a separator, so it cannot overflow.
-      byte[] end = prefix.toByteArray();
-      end[end.length - 1]++;
-      query = RangeQuery.of(prefix, ByteString.copyFrom(end));
-    }
+    ByteString start = prefix.isEmpty() ? ByteString.copyFrom(new byte[1]) : prefix;
+    RangeQuery query = RangeQuery.of(start, Prefixes.rangeEnd(prefix));
     return store.range(query.withRevision(revision).withCountOnly(true)).count();
   }
 

@@ -1,5 +1,7 @@
 package dev.etcdj.server.transport.peer;
 
+import static com.google.protobuf.CodedOutputStream.computeUInt64SizeNoTag;
+
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import dev.etcdj.proto.raftpb.SnapshotMetadata;
@@ -234,16 +236,12 @@ public final class RaftCodec {
     out.writeByte((int) value);
   }
 
-  private static int varintSize(long value) {
-    return (70 - Long.numberOfLeadingZeros(value | 1)) / 7;
-  }
-
   private static int numberSize(long value) {
-    return value == 0 ? 0 : 1 + varintSize(value);
+    return value == 0 ? 0 : 1 + computeUInt64SizeNoTag(value);
   }
 
   private static int delimitedSize(int length) {
-    return length == 0 ? 0 : 1 + varintSize(length) + length;
+    return length == 0 ? 0 : 1 + computeUInt64SizeNoTag(length) + length;
   }
 
   /// Reads the message that fills the next `length` bytes of `in`.

@@ -9,7 +9,6 @@ import dev.etcdj.core.statemachine.auth.AuthInfo;
 import dev.etcdj.core.statemachine.state.ApplyResult;
 import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.server.config.ServerConfig;
-import dev.etcdj.server.transport.keys.PemKeysTest;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;

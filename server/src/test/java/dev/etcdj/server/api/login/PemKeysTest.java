@@ -1,10 +1,13 @@
-package dev.etcdj.server.transport.keys;
+package dev.etcdj.server.api.login;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
+import dev.etcdj.proto.x509.Pem;
+import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
+import java.security.PrivateKey;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -31,8 +34,7 @@ public class PemKeysTest {
   })
   void aPrivateKeyGivesItsPublicKey(String privateFile, String publicFile) throws Exception {
     assertEquals(
-        PemKeys.publicKey(file(publicFile)),
-        PemKeys.publicOf(PemKeys.privateKey(file(privateFile))));
+        PemKeys.publicKey(file(publicFile)), PemKeys.publicOf(privateKey(file(privateFile))));
   }
 
   @ParameterizedTest
@@ -40,21 +42,23 @@ public class PemKeysTest {
   void aKeyIsReadAsAnEditorSavedIt(String charset) throws Exception {
     byte[] key = file("ec256-sec1");
     String saved = "\ufeff" + new String(key, StandardCharsets.US_ASCII).indent(2);
-    assertEquals(
-        PemKeys.privateKey(key),
-        PemKeys.privateKey(saved.replace("\n", " \r\n").getBytes(charset)));
+    assertEquals(privateKey(key), privateKey(saved.replace("\n", " \r\n").getBytes(charset)));
   }
 
   @Test
   void whatIsNoKeyIsRefused() throws Exception {
     byte[] key = file("rsa-pkcs1");
     assertThrows(IllegalArgumentException.class, () -> PemKeys.publicKey(key));
-    assertThrows(IllegalArgumentException.class, () -> PemKeys.privateKey(new byte[100]));
+    assertThrows(IOException.class, () -> privateKey(new byte[100]));
     String text = new String(key, StandardCharsets.US_ASCII);
     int half = text.length() / 2;
     byte[] cut =
         (text.substring(0, half) + "\n" + text.substring(text.indexOf("-----END")))
             .getBytes(StandardCharsets.US_ASCII);
-    assertThrows(IllegalArgumentException.class, () -> PemKeys.privateKey(cut));
+    assertThrows(IOException.class, () -> privateKey(cut));
+  }
+
+  private static PrivateKey privateKey(byte[] pem) throws IOException {
+    return Pem.privateKey(pem, "key.pem");
   }
 }
