@@ -11,7 +11,7 @@
 ///
 /// [Access] identifies the caller with an [Authenticator] and checks the caller's permissions.
 /// [StreamAccess] tells an open stream when they are withdrawn. A [RequestObserver] gets the
-// [RequestRecord] of each request that ends.
+/// [RequestRecord] of each request that ends.
 ///
 /// A put takes this path:
 ///

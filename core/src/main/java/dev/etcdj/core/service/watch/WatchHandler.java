@@ -215,8 +215,7 @@ final class WatchHandler
   }
 
   /// The stream's [WatchGuard]. A watcher that has lost its permission is cancelled with
-  // "permission
-  /// denied". The stream's other watchers go on.
+  /// "permission denied". The stream's other watchers go on.
   private WatchGuard.@Nullable Permissions narrowedPermissions() {
     Predicate<Permission> left = streamAccess.takeChange();
     if (left == null) {
