@@ -66,6 +66,8 @@ public record AuthFile(Map<String, Account> users, Map<String, List<Permission>>
       Map<String, List<Permission>> roles = new TreeMap<>();
       for (Map.Entry<?, ?> role : object(content.get("roles"), "roles").entrySet()) {
         String name = text(role.getKey(), "a role's name");
+        require(
+            !name.equals(DeclaredNames.ROLE), () -> "the role " + name + " belongs to the members");
         roles.put(name, permissions(role.getValue(), "role " + name));
       }
       Map<String, Account> users = new TreeMap<>();

@@ -2,10 +2,12 @@ package dev.etcdj.server.authfile;
 
 import static dev.etcdj.proto.etcdserverpb.InternalRaftRequest.AUTH_ENABLE_FIELD_NUMBER;
 import static dev.etcdj.proto.etcdserverpb.InternalRaftRequest.AUTH_ROLE_ADD_FIELD_NUMBER;
+import static dev.etcdj.proto.etcdserverpb.InternalRaftRequest.AUTH_ROLE_DELETE_FIELD_NUMBER;
 import static dev.etcdj.proto.etcdserverpb.InternalRaftRequest.AUTH_ROLE_GRANT_PERMISSION_FIELD_NUMBER;
 import static dev.etcdj.proto.etcdserverpb.InternalRaftRequest.AUTH_ROLE_REVOKE_PERMISSION_FIELD_NUMBER;
 import static dev.etcdj.proto.etcdserverpb.InternalRaftRequest.AUTH_USER_ADD_FIELD_NUMBER;
 import static dev.etcdj.proto.etcdserverpb.InternalRaftRequest.AUTH_USER_CHANGE_PASSWORD_FIELD_NUMBER;
+import static dev.etcdj.proto.etcdserverpb.InternalRaftRequest.AUTH_USER_DELETE_FIELD_NUMBER;
 import static dev.etcdj.proto.etcdserverpb.InternalRaftRequest.AUTH_USER_GRANT_ROLE_FIELD_NUMBER;
 import static dev.etcdj.proto.etcdserverpb.InternalRaftRequest.AUTH_USER_REVOKE_ROLE_FIELD_NUMBER;
 
@@ -19,10 +21,12 @@ import dev.etcdj.proto.authpb.User;
 import dev.etcdj.proto.authpb.UserAddOptions;
 import dev.etcdj.proto.etcdserverpb.AuthEnableRequest;
 import dev.etcdj.proto.etcdserverpb.AuthRoleAddRequest;
+import dev.etcdj.proto.etcdserverpb.AuthRoleDeleteRequest;
 import dev.etcdj.proto.etcdserverpb.AuthRoleGrantPermissionRequest;
 import dev.etcdj.proto.etcdserverpb.AuthRoleRevokePermissionRequest;
 import dev.etcdj.proto.etcdserverpb.AuthUserAddRequest;
 import dev.etcdj.proto.etcdserverpb.AuthUserChangePasswordRequest;
+import dev.etcdj.proto.etcdserverpb.AuthUserDeleteRequest;
 import dev.etcdj.proto.etcdserverpb.AuthUserGrantRoleRequest;
 import dev.etcdj.proto.etcdserverpb.AuthUserRevokeRoleRequest;
 import java.util.List;
@@ -33,9 +37,9 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Makes the users and roles that an [AuthFile] names equal to it, and then enables
-/// authentication. It proposes only what differs, because each change makes clients log in again.
-/// It blocks for each change.
+/// Makes the users and roles that an [AuthFile] names equal to it, deletes those that have left
+/// it, and then enables authentication. It proposes only what differs, because each change makes
+/// clients log in again. It blocks for each change.
 final class AuthFileChanges {
   private static final Logger LOG = LoggerFactory.getLogger(AuthFileChanges.class);
 
@@ -61,6 +65,12 @@ final class AuthFileChanges {
   /// @throws dev.etcdj.proto.status.EtcdException if a change fails, also because another member
   ///     has just made it; another call continues from there
   void apply(AuthFile file) throws InterruptedException {
+    // A name is recorded before it is added and until it is deleted, so a crash forgets none.
+    deleteDeparted(file);
+    List<Permission> names = DeclaredNames.of(file);
+    if (!names.isEmpty() || state.get().roles().containsKey(DeclaredNames.ROLE)) {
+      applyRole(DeclaredNames.ROLE, names);
+    }
     for (var role : file.roles().entrySet()) {
       applyRole(role.getKey(), role.getValue());
     }
@@ -71,6 +81,29 @@ final class AuthFileChanges {
     if (!state.get().enabled()) {
       log.apply(AUTH_ENABLE_FIELD_NUMBER, AuthEnableRequest.getDefaultInstance());
     }
+  }
+
+  private void deleteDeparted(AuthFile file) throws InterruptedException {
+    List<Permission> record = permissionsOf(DeclaredNames.ROLE);
+    for (String name :
+        DeclaredNames.departed(record, DeclaredNames.USER_PREFIX, file.users().keySet())) {
+      if (state.get().users().containsKey(name)) {
+        deleteUser(name);
+      }
+    }
+    for (String name :
+        DeclaredNames.departed(record, DeclaredNames.ROLE_PREFIX, file.roles().keySet())) {
+      if (state.get().roles().containsKey(name)) {
+        log.apply(
+            AUTH_ROLE_DELETE_FIELD_NUMBER,
+            AuthRoleDeleteRequest.newBuilder().setRole(name).build());
+      }
+    }
+  }
+
+  private void deleteUser(String name) throws InterruptedException {
+    log.apply(
+        AUTH_USER_DELETE_FIELD_NUMBER, AuthUserDeleteRequest.newBuilder().setName(name).build());
   }
 
   private void applyRole(String name, List<Permission> wanted) throws InterruptedException {
@@ -113,9 +146,13 @@ final class AuthFileChanges {
               .build();
       log.apply(AUTH_USER_ADD_FIELD_NUMBER, AuthCommands.withHash(add, hash(password)));
     } else if (password != null && user.getOptions().getNoPassword()) {
-      LOG.atWarn()
-          .addKeyValue("user-name", name)
-          .log("a user that was created without a password cannot get one; delete the user first");
+      // Such a user ignores a new password (AUTH-15).
+      if (name.equals(AuthState.ROOT) && state.get().enabled()) {
+        LOG.warn("root was created without a password, and cannot get one while auth is enabled");
+      } else {
+        deleteUser(name);
+        applyPassword(name, password);
+      }
     } else if (!hasPassword(name, user, password)) {
       AuthUserChangePasswordRequest change =
           AuthUserChangePasswordRequest.newBuilder().setName(name).build();

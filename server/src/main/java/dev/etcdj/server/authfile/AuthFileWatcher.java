@@ -60,7 +60,7 @@ public final class AuthFileWatcher implements AutoCloseable {
     }
   }
 
-  /// @param onProtected runs once, as soon as authentication is enabled
+  /// @param onProtected runs once, when the file has first been applied in full
   /// @param onFailure receives an unexpected exception, after which the file has no effect
   public void start(Runnable onProtected, Consumer<Throwable> onFailure) {
     whenProtected = onProtected;
@@ -69,14 +69,14 @@ public final class AuthFileWatcher implements AutoCloseable {
 
   private Duration poll() throws InterruptedException {
     reread();
-    reportProtection();
     if (!file.equals(applied)) {
       try {
         changes.apply(file);
         applied = file;
         failures = 0;
         LOG.atInfo().addKeyValue("path", path).log("applied the auth file");
-        reportProtection();
+        whenProtected.run();
+        whenProtected = () -> {};
       } catch (EtcdException e) {
         if (++failures >= QUIET_FAILURES) {
           warnOnce(e.text());
@@ -84,13 +84,6 @@ public final class AuthFileWatcher implements AutoCloseable {
       }
     }
     return failures > 0 && failures < QUIET_FAILURES ? RETRY_DELAY : POLL_INTERVAL;
-  }
-
-  private void reportProtection() {
-    if (state().enabled()) {
-      whenProtected.run();
-      whenProtected = () -> {};
-    }
   }
 
   private void reread() {

@@ -1,6 +1,7 @@
 package dev.etcdj.server.integration;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -15,21 +16,29 @@ import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
+import java.net.http.WebSocket;
 import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.util.Base64;
+import java.util.Iterator;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /// Guarantee: a member with `--auth-file` serves nobody without a login, and follows the file.
+@Timeout(120)
 class AuthFileTest {
   private static final String USERS =
       """
@@ -63,6 +72,68 @@ class AuthFileTest {
     }
   }
 
+  @Test
+  void aUserWhoLeavesTheFileLosesItsLoginAndItsStreams() throws Exception {
+    Files.writeString(folder.resolve("root"), "secret");
+    Path file = Files.writeString(folder.resolve("auth.yaml"), USERS.formatted("root", "k"));
+    try (EtcdServer server = start(file);
+        HttpClient http = HttpClient.newHttpClient()) {
+      server.ready().get(60, TimeUnit.SECONDS);
+      String root = login(server, "root", "secret");
+      String token = login(server, "app", "secret");
+      post(server, "auth/user/add", root, "{\"name\":\"manual\",\"password\":\"own\"}");
+      put(server, root, "k/leader");
+      String create = "{\"create_request\":{\"key\":\"aw==\"}}";
+      Iterator<String> watch = stream(http, server, "watch", token, create);
+      Iterator<String> observe =
+          stream(http, server, "election/observe", token, "{\"name\":\"aw==\"}");
+      Messages socket = new Messages(new LinkedBlockingQueue<>());
+      http.newWebSocketBuilder()
+          .subprotocols("Bearer", token)
+          .buildAsync(url("ws", server, "watch"), socket)
+          .thenCompose(open -> open.sendText(create, true))
+          .get();
+      assertTrue(watch.next().contains("\"created\":true"));
+      assertTrue(socket.texts().take().contains("\"created\":true"));
+      assertTrue(observe.next().contains("\"kv\""));
+
+      Path next = Files.writeString(folder.resolve("next"), "users: {root: {password-file: root}}");
+      Files.move(next, file, StandardCopyOption.ATOMIC_MOVE);
+      assertTrue(watch.next().contains("permission denied"));
+      assertTrue(socket.texts().take().contains("permission denied"));
+      assertFalse(observe.hasNext());
+      assertEquals("", login(server, "app", "secret"));
+      assertFalse(login(server, "manual", "own").isEmpty());
+      TestMember.await(() -> !post(server, "auth/role/list", root, "{}").contains("\"app\""));
+      http.shutdownNow();
+    }
+  }
+
+  /// The users before `zed` take time to check, in which a member must not serve.
+  @Test
+  void aRestartedMemberServesOnlyWhatItsFileSaysNow() throws Exception {
+    Files.writeString(folder.resolve("first"), "one");
+    Files.writeString(folder.resolve("second"), "two");
+    String users =
+        """
+        users: {root: &a {password-file: first}, a: *a, b: *a, c: *a, d: *a, e: *a, f: *a, %s}
+        """;
+    Path file = folder.resolve("auth.yaml");
+    Files.writeString(file, users.formatted("zed: *a, leaver: *a, certified: {}"));
+    try (EtcdServer server = start(file, 9)) {
+      server.ready().get(60, TimeUnit.SECONDS);
+      assertFalse(login(server, "leaver", "one").isEmpty());
+    }
+    Files.writeString(file, users.formatted("zed: {password-file: second}, certified: *a"));
+    try (EtcdServer server = start(file, 9)) {
+      server.ready().get(60, TimeUnit.SECONDS);
+      assertEquals("", login(server, "zed", "one"));
+      assertFalse(login(server, "zed", "two").isEmpty());
+      assertEquals("", login(server, "leaver", "one"));
+      assertFalse(login(server, "certified", "one").isEmpty());
+    }
+  }
+
   @ParameterizedTest
   @CsvSource(
       delimiter = '|',
@@ -71,6 +142,7 @@ class AuthFileTest {
         "users: {root: {password: x}} | user root has the unknown key password; its keys are password-file, roles",
         "users: {root: {}, app: {}, app: {}} | \"app\" is given twice, in lines 1 and 1",
         "roles: {a: [{prefix: , access: read}]} | has no prefix; write prefix: \"\" for all keys",
+        "roles: {etcd-j-auth-file: []} | the role etcd-j-auth-file belongs to the members",
         "users: {root: {roles: [a]}} | role a is not declared",
         "users: {root: {password-file: empty}} | must be 1 to 72 bytes of UTF-8",
         "roles: {a: [{key: k}]} | needs the access read, write or readwrite",
@@ -102,12 +174,32 @@ class AuthFileTest {
     assertEquals("sécret", file.users().get("root").password());
   }
 
+  private record Messages(BlockingQueue<String> texts) implements WebSocket.Listener {
+    @Override
+    public @Nullable CompletionStage<?> onText(WebSocket socket, CharSequence text, boolean last) {
+      texts.add(text.toString());
+      socket.request(1);
+      return null;
+    }
+  }
+
+  private static Iterator<String> stream(
+      HttpClient http, EtcdServer server, String path, String token, String body) throws Exception {
+    return http.send(request(server, path, token, body), HttpResponse.BodyHandlers.ofLines())
+        .body()
+        .iterator();
+  }
+
   private EtcdServer start(Path file) throws Exception {
+    return start(file, 4);
+  }
+
+  private EtcdServer start(Path file, int bcryptCost) throws Exception {
     var request =
         new ConfigLoader(Map.of(), "")
             .load(
                 "--auth-file=" + file,
-                "--bcrypt-cost=4",
+                "--bcrypt-cost=" + bcryptCost,
                 "--data-dir=" + folder.resolve("data"),
                 "--listen-client-urls=http://127.0.0.1:0",
                 "--advertise-client-urls=http://127.0.0.1:0",
@@ -128,16 +220,25 @@ class AuthFileTest {
     return post(server, "kv/put", token, "{\"key\":\"" + encoded + "\"}");
   }
 
-  private static String post(EtcdServer server, String path, String token, String body) {
+  private static URI url(String scheme, EtcdServer server, String path) {
     int port = server.clientAddresses().getFirst().getPort();
+    return URI.create(scheme + "://127.0.0.1:" + port + "/v3/" + path);
+  }
+
+  private static HttpRequest request(EtcdServer server, String path, String token, String body) {
     HttpRequest.Builder request =
-        HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + port + "/v3/" + path))
+        HttpRequest.newBuilder(url("http", server, path))
             .POST(HttpRequest.BodyPublishers.ofString(body));
     if (!token.isEmpty()) {
       request.header("Authorization", token);
     }
+    return request.build();
+  }
+
+  private static String post(EtcdServer server, String path, String token, String body) {
     try (HttpClient http = HttpClient.newHttpClient()) {
-      return http.send(request.build(), HttpResponse.BodyHandlers.ofString()).body();
+      return http.send(request(server, path, token, body), HttpResponse.BodyHandlers.ofString())
+          .body();
     } catch (IOException | InterruptedException e) {
       throw new IllegalStateException(e);
     }
