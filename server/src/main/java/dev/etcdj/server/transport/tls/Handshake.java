@@ -125,7 +125,7 @@ final class Handshake extends ChannelInboundHandlerAdapter {
             .anyMatch(CertificateException.class::isInstance);
   }
 
-  private static String textOf(Channel channel) {
+  static String textOf(Channel channel) {
     return String.valueOf(channel.remoteAddress()).replaceFirst("^[^/]*/", "");
   }
 

@@ -23,7 +23,7 @@ final class MemberTrustManager extends ChainTrustManager {
   private final Set<BigInteger> revoked;
   private final TlsConfig config;
 
-  /// @param revoked serial numbers that no certificate of a client's chain may have
+  /// @param revoked serial numbers that no certificate of the other side's chain may have
   MemberTrustManager(ChainVerifier verifier, Set<BigInteger> revoked, TlsConfig config) {
     super(verifier);
     this.revoked = revoked;
@@ -38,17 +38,21 @@ final class MemberTrustManager extends ChainTrustManager {
     } catch (VerificationException e) {
       throw Alerts.refuse(engine, e.alert(), e);
     }
-    ParsedCertificate leaf = ParsedCertificate.of(chain[0]);
-    requireAllowed(leaf, engine);
+    requireAllowed(ParsedCertificate.of(chain[0]), engine);
+    requireNotRevoked(chain, engine);
+    if (engine != null) {
+      keepOutOfTicketIfLarge(chain, engine.getHandshakeSession());
+    }
+  }
+
+  private void requireNotRevoked(X509Certificate[] chain, @Nullable SSLEngine engine)
+      throws CertificateException {
     for (X509Certificate shown : chain) {
       BigInteger serial = ParsedCertificate.of(shown).getSerialNumber();
       if (revoked.contains(serial)) {
-        throw refuse(
-            engine, "transport: certificate serial " + serial.toString(16) + " revoked", leaf);
+        String message = "transport: certificate serial " + serial.toString(16) + " revoked";
+        throw refuse(engine, message, ParsedCertificate.of(chain[0]));
       }
-    }
-    if (engine != null) {
-      keepOutOfTicketIfLarge(chain, engine.getHandshakeSession());
     }
   }
 
@@ -74,6 +78,8 @@ final class MemberTrustManager extends ChainTrustManager {
       throw Alerts.refuse(engine, VerificationException.Alert.BAD_CERTIFICATE, e);
     }
     requireAllowed(ParsedCertificate.of(chain[0]), engine);
+    // A peer sends its Raft messages, and gets snapshots, on connections that this member dials.
+    requireNotRevoked(chain, engine);
   }
 
   private void requireAllowed(ParsedCertificate leaf, @Nullable SSLEngine engine)

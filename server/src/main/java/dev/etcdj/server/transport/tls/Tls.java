@@ -38,8 +38,8 @@ import org.slf4j.LoggerFactory;
 /// TLS of one kind of port: for the connections it accepts and for those this member makes to its
 /// like. Nothing is loaded before the first of them, or [#load].
 ///
-/// Files that have changed are read again by [#look]. Connections that stand are not touched; a new
-/// one is made with what was read last. Any thread.
+/// Files that have changed are read again by [#look]. A new connection is made with what was read
+/// last, and one that stands is closed only if its certificate is revoked. Any thread.
 public final class Tls {
   private static final Logger LOG = LoggerFactory.getLogger(Tls.class);
   private static final byte HANDSHAKE_RECORD = 22;
@@ -50,6 +50,7 @@ public final class Tls {
 
   private final Kind kind;
   private final LargeHandshakes largeHandshakes;
+  private final CertifiedConnections connections;
   private final TlsConfig config;
   private final InstantSource clock;
 
@@ -85,6 +86,7 @@ public final class Tls {
     this.selfSigned = selfSigned;
     this.kind = kind;
     this.largeHandshakes = new LargeHandshakes(kind.text());
+    this.connections = new CertifiedConnections(kind.text());
     this.config = config;
     this.clock = clock;
   }
@@ -147,10 +149,24 @@ public final class Tls {
     TlsContexts ready = contexts;
     if (ready == null) {
       stamp = TlsFiles.stamp(config);
-      ready = TlsContexts.of(config, TlsFiles.read(config), kind, selfSigned, clock);
+      ready = read();
       contexts = ready;
     }
     return ready;
+  }
+
+  private TlsContexts read() throws IOException {
+    TlsFiles files = TlsFiles.read(config);
+    connections.revoke(files.revoked());
+    return TlsContexts.of(config, files, kind, selfSigned, clock);
+  }
+
+  /// Returns `handler`, and closes its connection once the other side's certificate is revoked.
+  private SslHandler untilRevoked(Channel channel, SslHandler handler) {
+    if (config.revoked() != null) {
+      connections.add(channel, handler);
+    }
+    return handler;
   }
 
   /// Reads the files again if they have changed. What cannot be used is not taken; that is told
@@ -172,7 +188,7 @@ public final class Tls {
       return;
     }
     try {
-      contexts = TlsContexts.of(config, TlsFiles.read(config), kind, selfSigned, clock);
+      contexts = read();
       old.release();
       nextExpiryWarning = Instant.MIN;
       stamp = now;
@@ -291,7 +307,7 @@ public final class Tls {
     if (ready == null) {
       throw new IllegalStateException("certificates are loaded before anybody may connect");
     }
-    return ready.accepting(channel.alloc(), grpc, tasks);
+    return untilRevoked(channel, ready.accepting(channel.alloc(), grpc, tasks));
   }
 
   /// Prepares TLS for a connection that this member makes to a peer. Nothing may be written to the
@@ -341,7 +357,7 @@ public final class Tls {
 
   private synchronized SslHandler dialling(Channel channel, String host, int port, Executor tasks)
       throws IOException {
-    return loaded().dialling(channel.alloc(), host, port, tasks);
+    return untilRevoked(channel, loaded().dialling(channel.alloc(), host, port, tasks));
   }
 
   /// One thread for each connection at most, so the connection limit bounds them.

@@ -4,7 +4,8 @@
 /// `TlsContexts` (creates the handlers of a connection), `MemberTrustManager` (checks allowed names
 /// and revocation, on top of `dev.etcdj.proto.x509`), `PeerAddressCheck` (requires a peer's address
 /// in its certificate), `HandshakeTurns` and `HandshakeOffload` (keep handshakes from delaying
-/// other connections), `LargeHandshakes` (limits their memory),
+/// other connections), `LargeHandshakes` (limits their memory), `CertifiedConnections` (closes a
+/// connection whose certificate is revoked),
 /// `Handshake` and `DialFailures` (log why one failed).
 ///
 /// A thread of the member checks the files for changes once a second. A client's handshake runs on

@@ -17,9 +17,11 @@ import dev.etcdj.server.transport.http.Router;
 import dev.etcdj.server.transport.tls.Tls;
 import dev.etcdj.testkit.FreePorts;
 import dev.etcdj.testkit.TestAuthority;
+import io.netty.channel.Channel;
 import io.netty.handler.ssl.SslHandler;
 import java.net.InetSocketAddress;
 import java.net.URI;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.time.InstantSource;
@@ -35,6 +37,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /// Which members talk to each other (CLUS-120..122): one asks another for its version, over what
 /// their settings say. What is expected was seen in clusters of real 3.7.1 members.
@@ -206,6 +210,40 @@ class PeerTlsTest {
     assertEquals(200, ask(allowsM, allowsM));
     assertRefused(allowsM, tls(different));
     assertRefused(tls(same), tls(same.andThen(it -> it.allowedNames(List.of("x")))));
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void aRevokedPeerLosesItsConnectionsWhoeverHasDialled(boolean revokedDials) throws Exception {
+    Path list = Files.write(folder.resolve("crl.der"), authority.revoke());
+    Consumer<TlsConfig.Builder> shared = mutual("m", "m");
+    Tls ours = tls(shared.andThen(it -> it.revoked(list)));
+    Path[] files = {folder.resolve("other.pem"), folder.resolve("other.key")};
+    TestAuthority.Issued other = authority.issue("other", "127.0.0.1");
+    other.write(files[0], files[1]);
+    Tls theirs = tls(it -> it.certificate(files[0], files[1]).trustedCa(folder.resolve("ca.pem")));
+    Tls accepting = revokedDials ? ours : theirs;
+    Tls dialling = revokedDials ? theirs : ours;
+    // This listener never closes an idle connection.
+    try (Listener listener =
+        Listener.open(
+            member.loops,
+            ListenPoint.of(List.of(URI.create("https://127.0.0.1:0"))).getFirst(),
+            new ConnectionLimit("peer", 100, ConnectionCounts.NONE),
+            ctx -> accepting.accept(ctx.pipeline(), false))) {
+      int port = ((InetSocketAddress) listener.address()).getPort();
+      Dialer dialer = new Dialer(member.loops, dialling, PeerTimeouts.connecting(20_000), null);
+      Channel open =
+          dialer.dial(URI.create("https://127.0.0.1:" + port), dialer.nextLoop(), _ -> {}).get();
+      open.pipeline().get(SslHandler.class).handshakeFuture().sync();
+      assertEquals(200, ask(accepting, dialling));
+      assertTrue(open.isActive());
+
+      Files.write(list, authority.revoke(other));
+      ours.look();
+      assertTrue(open.closeFuture().await(5, TimeUnit.SECONDS));
+      assertRefused(accepting, dialling);
+    }
   }
 
   @Test

@@ -1,12 +1,14 @@
 package dev.etcdj.server.transport.port;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.protobuf.ByteString;
 import dev.etcdj.proto.etcdserverpb.KVGrpc;
 import dev.etcdj.proto.etcdserverpb.RangeRequest;
 import dev.etcdj.proto.etcdserverpb.RangeResponse;
+import dev.etcdj.proto.etcdserverpb.RangeStreamResponse;
 import dev.etcdj.proto.mvccpb.KeyValue;
 import dev.etcdj.server.admission.RequestMemory;
 import dev.etcdj.server.config.GrpcConfig;
@@ -24,6 +26,7 @@ import dev.etcdj.server.transport.tls.Tls;
 import dev.etcdj.testkit.FreePorts;
 import dev.etcdj.testkit.TestAuthority;
 import io.grpc.ChannelCredentials;
+import io.grpc.ConnectivityState;
 import io.grpc.Context;
 import io.grpc.Contexts;
 import io.grpc.InsecureChannelCredentials;
@@ -159,6 +162,12 @@ class TlsPortTest {
               .build());
       answers.onCompleted();
     }
+
+    /// Sends one message, and leaves the stream open.
+    @Override
+    public void rangeStream(RangeRequest request, StreamObserver<RangeStreamResponse> answers) {
+      answers.onNext(RangeStreamResponse.getDefaultInstance());
+    }
   }
 
   private ChannelCredentials credentials(
@@ -172,10 +181,13 @@ class TlsPortTest {
     return builder.build();
   }
 
+  private static ManagedChannel connect(int number, ChannelCredentials credentials) {
+    return NettyChannelBuilder.forAddress("127.0.0.1", number, credentials).build();
+  }
+
   /// Who the server takes the client for; `refused` when it does not let it in.
   private static String ask(int number, ChannelCredentials credentials) {
-    ManagedChannel channel =
-        NettyChannelBuilder.forAddress("127.0.0.1", number, credentials).build();
+    ManagedChannel channel = connect(number, credentials);
     try {
       return KVGrpc.newBlockingStub(channel)
           .withDeadlineAfter(20, TimeUnit.SECONDS)
@@ -291,6 +303,32 @@ class TlsPortTest {
     assertEquals("refused", ask(number, credentials(authority, next.issue("bob"))));
     assertEquals("bob", ask(number, credentials(next, next.issue("bob"))));
     assertEquals(Map.of("ca", 3649L, "client", 364L, "server", 364L), tls.daysLeft());
+  }
+
+  @Test
+  void aRevocationClosesThatConnectionWithItsStreamsAndNoOther() throws Exception {
+    int number =
+        open("https://127.0.0.1:0", it -> it.trustedCa(file("ca.pem")).revoked(file("crl.der")));
+    ManagedChannel ofAlice = connect(number, credentials(authority, alice));
+    ManagedChannel ofBob = connect(number, credentials(authority, authority.issue("bob")));
+    try {
+      var stream =
+          KVGrpc.newBlockingStub(ofAlice)
+              .withDeadlineAfter(20, TimeUnit.SECONDS)
+              .rangeStream(RangeRequest.getDefaultInstance());
+      stream.next();
+      var _ = KVGrpc.newBlockingStub(ofBob).range(RangeRequest.getDefaultInstance());
+
+      Files.write(file("crl.der"), authority.revoke(revoked, alice));
+      tls.look();
+      Status end = assertThrows(StatusRuntimeException.class, stream::next).getStatus();
+      assertEquals(Status.Code.UNAVAILABLE, end.getCode());
+      assertEquals("refused", ask(number, credentials(authority, alice)));
+      assertEquals(ConnectivityState.READY, ofBob.getState(false));
+    } finally {
+      ofAlice.shutdownNow();
+      ofBob.shutdownNow();
+    }
   }
 
   /// AUTH-43: who shows it is somebody, if only somebody without a name.
