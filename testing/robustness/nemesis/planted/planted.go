@@ -86,6 +86,7 @@ func Find(name string) (Fault, error) {
 const compile = `set -eu
 ROOT=$1
 . "$ROOT/bin/lib/jdk.sh"
+. "$ROOT/bin/lib/build.sh"
 take_jdk25
 build server proto raft wal mvcc core >&2
 "$JDK/bin/javac" -J-XX:TieredStopAtLevel=1 -J-XX:+UseSerialGC -proc:none -nowarn -implicit:none -encoding UTF-8 \
