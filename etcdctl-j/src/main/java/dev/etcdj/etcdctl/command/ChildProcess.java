@@ -1,8 +1,8 @@
 package dev.etcdj.etcdctl.command;
 
-import dev.etcdj.etcdctl.console.ProcessUser;
 import dev.etcdj.etcdctl.text.GoText;
 import dev.etcdj.etcdctl.text.RawText;
+import dev.etcdj.proto.files.FileErrors;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -60,7 +60,7 @@ final class ChildProcess {
     String reason =
         String.valueOf(failure.getMessage())
             .replaceFirst("(?s).*error(?:=\\d+, |: \\d+ \\()([^)]*).*", "$1");
-    return ProcessUser.addTo("fork/exec " + program + ": " + reason.toLowerCase(Locale.ROOT));
+    return FileErrors.withUser("fork/exec " + program + ": " + reason.toLowerCase(Locale.ROOT));
   }
 
   private static String escape(String text) {

@@ -4,10 +4,10 @@ import dev.etcdj.client.Client;
 import dev.etcdj.client.maintenance.SnapshotReader;
 import dev.etcdj.client.maintenance.SnapshotReader.Part;
 import dev.etcdj.etcdctl.console.Failure;
-import dev.etcdj.etcdctl.console.ProcessUser;
 import dev.etcdj.etcdctl.flags.Arguments;
 import dev.etcdj.etcdctl.text.ErrorText;
 import dev.etcdj.etcdctl.text.RawText;
+import dev.etcdj.proto.files.FileErrors;
 import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.proto.status.RpcError;
 import java.io.IOException;
@@ -62,7 +62,7 @@ public final class SnapshotSaveCommand {
     } catch (NoSuchFileException e) {
       throw new Failure(
           Failure.INTERRUPTED,
-          ProcessUser.addTo(
+          FileErrors.withUser(
               "could not open "
                   + e.getFile()
                   + " (open "
@@ -80,12 +80,12 @@ public final class SnapshotSaveCommand {
   /// The error of a write, as on a full disk, has no path.
   private static String reason(IOException failure, String name) {
     if (failure instanceof AccessDeniedException) {
-      return ProcessUser.addTo(failure.getMessage() + ": permission denied");
+      return FileErrors.withUser(failure.getMessage() + ": permission denied");
     }
     String text = String.valueOf(failure.getMessage());
     return failure instanceof FileSystemException
-        ? ProcessUser.addTo(text)
-        : ProcessUser.addTo(text, name);
+        ? FileErrors.withUser(text)
+        : FileErrors.withUser(text, name);
   }
 
   private static String save(String name, Session session) throws IOException {

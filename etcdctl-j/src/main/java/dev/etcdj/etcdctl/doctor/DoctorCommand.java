@@ -4,7 +4,6 @@ import dev.etcdj.etcdctl.command.ConnectionFailures;
 import dev.etcdj.etcdctl.command.CtlCommand;
 import dev.etcdj.etcdctl.command.Session;
 import dev.etcdj.etcdctl.console.Failure;
-import dev.etcdj.etcdctl.console.ProcessUser;
 import dev.etcdj.etcdctl.doctor.Doctor.Examination;
 import dev.etcdj.etcdctl.flags.Arguments;
 import dev.etcdj.etcdctl.flags.Flag;
@@ -13,13 +12,11 @@ import dev.etcdj.etcdctl.inspect.ClusterInspector;
 import dev.etcdj.etcdctl.output.Printer;
 import dev.etcdj.etcdctl.text.GoDuration;
 import dev.etcdj.etcdctl.text.RawText;
+import dev.etcdj.proto.files.FileErrors;
 import dev.etcdj.proto.status.RpcError;
 import java.io.IOException;
 import java.io.OutputStream;
-import java.nio.file.AccessDeniedException;
-import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
-import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -118,15 +115,9 @@ public final class DoctorCommand {
         throw e;
       }
     } catch (IOException e) {
-      String cause =
-          switch (e) {
-            case FileAlreadyExistsException _ -> "file exists";
-            case NoSuchFileException _ -> "no such file or directory";
-            case AccessDeniedException _ -> "permission denied";
-            default -> String.valueOf(e.getMessage());
-          };
+      String cause = FileErrors.reason(e);
       throw new Failure(
-          Diagnosis.EXIT_UNKNOWN, ProcessUser.addTo("cannot write " + name + ": " + cause));
+          Diagnosis.EXIT_UNKNOWN, FileErrors.withUser("cannot write " + name + ": " + cause));
     }
   }
 }

@@ -13,6 +13,7 @@ import dev.etcdj.proto.etcdjpb.TopEntry;
 import dev.etcdj.proto.etcdjpb.TopRequest.Order;
 import dev.etcdj.proto.etcdjpb.TopResponse;
 import dev.etcdj.proto.etcdjpb.WatchStreamInfo;
+import dev.etcdj.proto.text.ByteSizes;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -174,8 +175,8 @@ final class LoadRules {
                 Units.seconds(seconds),
                 Units.count(first.getReads()),
                 Units.count(first.getWrites()),
-                Units.bytes(first.getRequestBytes()),
-                Units.bytes(first.getResponseBytes())));
+                ByteSizes.format(first.getRequestBytes()),
+                ByteSizes.format(first.getResponseBytes())));
     if (!first.getExample().isEmpty()) {
       evidence.add("A recent request: " + SafeText.of(first.getExample()));
     }

@@ -12,6 +12,7 @@ import dev.etcdj.etcdctl.text.Units;
 import dev.etcdj.proto.etcdjpb.PrefixUsage;
 import dev.etcdj.proto.etcdjpb.TopEntry;
 import dev.etcdj.proto.etcdjpb.UsageResponse;
+import dev.etcdj.proto.text.ByteSizes;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -212,18 +213,20 @@ final class SpaceRules {
     evidence.add(
         "On %s it takes %s of the quota of %s."
             .formatted(
-                member.name(), Units.bytes(counted(member, member.status())), Units.bytes(quota)));
+                member.name(),
+                ByteSizes.format(counted(member, member.status())),
+                ByteSizes.format(quota)));
     if (soon) {
       evidence.add(
           "It grew by %s a second during the last %s."
-              .formatted(Units.bytes((long) growth), Units.seconds(member.seconds())));
+              .formatted(ByteSizes.format((long) growth), Units.seconds(member.seconds())));
     }
     UsageResponse usage = usage(members);
     Optional<PrefixUsage> largest = largest(usage);
     largest.ifPresent(prefix -> evidence.add(describe(prefix, usage.getTotal())));
     mostWritten(members).ifPresent(evidence::add);
     if (hasFreePages(member)) {
-      evidence.add("Only %s of the file is in use.".formatted(Units.bytes(size.dbInUse())));
+      evidence.add("Only %s of the file is in use.".formatted(ByteSizes.format(size.dbInUse())));
     } else if (!knowsUsage(members) && mayHaveHistory(member)) {
       evidence.add(
           "How much of it is history is not known. `etcdctl-j du` shows the size of the live keys.");
@@ -314,8 +317,8 @@ final class SpaceRules {
                     "%s uses %s of a file of %s."
                         .formatted(
                             one.name(),
-                            Units.bytes(one.status().size().dbInUse()),
-                            Units.bytes(one.status().size().db())))
+                            ByteSizes.format(one.status().size().dbInUse()),
+                            ByteSizes.format(one.status().size().db())))
             .toList(),
         defragmentation(fragmented));
   }
@@ -368,9 +371,9 @@ final class SpaceRules {
         .formatted(
             SafeText.of(prefix.getPrefix()),
             Units.percent((double) UsageReport.size(prefix), (double) UsageReport.size(total)),
-            Units.bytes(prefix.getLiveBytes()),
+            ByteSizes.format(prefix.getLiveBytes()),
             Units.count(prefix.getKeys()),
-            Units.bytes(prefix.getHistoryBytes()));
+            ByteSizes.format(prefix.getHistoryBytes()));
   }
 
   private static Optional<String> mostWritten(List<MemberCheckup> members) {
@@ -387,7 +390,7 @@ final class SpaceRules {
         .map(
             most ->
                 "In the last minute, the most was written to %s: %s."
-                    .formatted(SafeText.of(most.getKey()), Units.bytes(most.getValue())));
+                    .formatted(SafeText.of(most.getKey()), ByteSizes.format(most.getValue())));
   }
 
   private static double indexShare(MemberCheckup member) {
@@ -415,7 +418,7 @@ final class SpaceRules {
                     List.of(
                         "It takes %s for %s keys. When it is full, the member raises NOSPACE."
                             .formatted(
-                                Units.bytes((long) member.metric("etcdj_mvcc_index_bytes")),
+                                ByteSizes.format((long) member.metric("etcdj_mvcc_index_bytes")),
                                 Units.count((long) member.metric(KEYS)))),
                     compactionHelps(member, indexShare(member), members)
                         ? compaction(member, List.of(), "")
@@ -482,7 +485,7 @@ final class SpaceRules {
             .formatted(
                 Units.count(revisionsKept(member)),
                 Units.count((long) member.metric(KEYS)),
-                Units.bytes(member.status().size().dbInUse())));
+                ByteSizes.format(member.status().size().dbInUse())));
     evidence.add(knowsRetention(members) ? "Automatic compaction is off." : UNKNOWN_RETENTION);
     UsageResponse usage = usage(members);
     largest(usage).ifPresent(prefix -> evidence.add(describe(prefix, usage.getTotal())));

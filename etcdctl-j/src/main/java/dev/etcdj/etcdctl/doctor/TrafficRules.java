@@ -14,6 +14,7 @@ import dev.etcdj.proto.etcdjpb.TopEntry;
 import dev.etcdj.proto.etcdjpb.TopRequest.Group;
 import dev.etcdj.proto.etcdjpb.TopRequest.Order;
 import dev.etcdj.proto.etcdjpb.TopResponse;
+import dev.etcdj.proto.text.ByteSizes;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
@@ -117,10 +118,10 @@ final class TrafficRules {
                 .formatted(
                     Units.seconds(clients.getWindowMillis() / 1e3),
                     member.name(),
-                    Units.bytes(client.getResponseBytes()),
+                    ByteSizes.format(client.getResponseBytes()),
                     Units.count(client.getReads()),
                     describe(listed.get().getPrefix()),
-                    Units.bytes(listed.get().getLiveBytes())),
+                    ByteSizes.format(listed.get().getLiveBytes())),
             "One of its requests: " + SafeText.of(client.getExample()));
     String name = SafeText.of(client.getName());
     return Optional.of(
@@ -178,13 +179,13 @@ final class TrafficRules {
     long end = run.getLast().getTimeMillis();
     String summary =
         "About %s were added to %s."
-            .formatted(Units.bytes(most.getValue()), describe(most.getKey()));
+            .formatted(ByteSizes.format(most.getValue()), describe(most.getKey()));
     String evidence =
         "The store grew by about %s in %s, to %s of keys and values."
             .formatted(
-                Units.bytes(total),
+                ByteSizes.format(total),
                 Units.seconds((end - start) / 1e3),
-                Units.bytes(run.getLast().getLiveBytes()));
+                ByteSizes.format(run.getLast().getLiveBytes()));
     return Optional.of(
         warning(Kind.GROWTH, summary, List.of(evidence), "prefix --sort bytes")
             .about(SafeText.of(most.getKey())));

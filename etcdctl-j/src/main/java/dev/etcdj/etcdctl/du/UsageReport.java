@@ -12,6 +12,7 @@ import dev.etcdj.etcdctl.text.Units;
 import dev.etcdj.proto.etcdjpb.PrefixUsage;
 import dev.etcdj.proto.etcdjpb.UsageRequest;
 import dev.etcdj.proto.etcdjpb.UsageResponse;
+import dev.etcdj.proto.text.ByteSizes;
 import dev.etcdj.proto.text.KeySeparators;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -97,7 +98,7 @@ public record UsageReport(
                 member.name(),
                 reason,
                 Units.count(usage.getTotal().getKeys()),
-                Units.bytes(usage.getTotal().getLiveBytes())));
+                ByteSizes.format(usage.getTotal().getLiveBytes())));
     if (!complete) {
       notes.add(
           ("INCOMPLETE: %s keys after %s were not read. Give a longer prefix, or raise"
@@ -167,9 +168,9 @@ public record UsageReport(
 
   private List<String> row(PrefixUsage prefix, String name) {
     return List.of(
-        Units.bytes(size(prefix)),
-        Units.bytes(prefix.getLiveBytes()),
-        scanned ? "-" : Units.bytes(prefix.getHistoryBytes()),
+        ByteSizes.format(size(prefix)),
+        ByteSizes.format(prefix.getLiveBytes()),
+        scanned ? "-" : ByteSizes.format(prefix.getHistoryBytes()),
         Units.count(prefix.getKeys()),
         name);
   }

@@ -4,8 +4,8 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import dev.etcdj.client.transport.TlsOptions;
 import dev.etcdj.etcdctl.console.Failure;
-import dev.etcdj.etcdctl.console.ProcessUser;
 import dev.etcdj.etcdctl.text.RawText;
+import dev.etcdj.proto.files.FileErrors;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -56,20 +56,20 @@ public final class TlsFiles {
     File file = new File(path);
     if (!file.exists()) {
       throw new Failure(
-          Failure.BAD_ARGS, ProcessUser.addTo("open " + path + ": no such file or directory"));
+          Failure.BAD_ARGS, FileErrors.withUser("open " + path + ": no such file or directory"));
     }
     if (!file.canRead()) {
       throw new Failure(
-          Failure.BAD_ARGS, ProcessUser.addTo("open " + path + ": permission denied"));
+          Failure.BAD_ARGS, FileErrors.withUser("open " + path + ": permission denied"));
     }
     if (file.isDirectory()) {
-      throw new Failure(Failure.BAD_ARGS, ProcessUser.addTo("read " + path + ": is a directory"));
+      throw new Failure(Failure.BAD_ARGS, FileErrors.withUser("read " + path + ": is a directory"));
     }
     if (!name.equals("cacert") && lacksPem(file)) {
       String input = name.equals("cert") ? "certificate" : "key";
       throw new Failure(
           Failure.BAD_ARGS,
-          ProcessUser.addTo("tls: failed to find any PEM data in " + input + " input", path));
+          FileErrors.withUser("tls: failed to find any PEM data in " + input + " input", path));
     }
     return file;
   }

@@ -9,6 +9,7 @@ import dev.etcdj.etcdctl.top.ClusterActivity.Health;
 import dev.etcdj.etcdctl.top.ClusterActivity.Latency;
 import dev.etcdj.etcdctl.top.ClusterActivity.MemberActivity;
 import dev.etcdj.etcdctl.top.ClusterActivity.Stage;
+import dev.etcdj.proto.text.ByteSizes;
 import java.time.ZoneId;
 import java.time.format.DateTimeFormatter;
 import java.util.ArrayList;
@@ -98,8 +99,8 @@ public final class ActivityText {
         known(member.lag()),
         status == null ? UNKNOWN : Long.toUnsignedString(status.position().raftTerm()),
         status == null ? UNKNOWN : Long.toUnsignedString(status.position().appliedIndex()),
-        status == null ? UNKNOWN : Units.bytes(status.size().db()),
-        status == null ? UNKNOWN : Units.bytes(status.size().dbInUse()),
+        status == null ? UNKNOWN : ByteSizes.format(status.size().db()),
+        status == null ? UNKNOWN : ByteSizes.format(status.size().dbInUse()),
         known(member.watchers()),
         known(member.streams()),
         member.health() == Health.UNSTARTED ? UNKNOWN : member.reading().endpoint(),

@@ -7,7 +7,7 @@ import dev.etcdj.etcdctl.output.EndpointAnswer.HashKv;
 import dev.etcdj.etcdctl.output.EndpointAnswer.Health;
 import dev.etcdj.etcdctl.output.EndpointAnswer.Status;
 import dev.etcdj.etcdctl.text.GoDuration;
-import dev.etcdj.etcdctl.text.Units;
+import dev.etcdj.proto.text.ByteSizes;
 import java.util.List;
 
 /// Answers as rows of cells: the table, and the simple form without its frame.
@@ -61,10 +61,10 @@ record Rows(List<String> titles, List<List<String>> cells) {
         Long.toHexString(status.header().memberId()),
         status.version(),
         status.storageVersion(),
-        Units.bytes(size.db()),
-        Units.bytes(size.dbInUse()),
+        ByteSizes.format(size.db()),
+        ByteSizes.format(size.dbInUse()),
         size.db() == 0 ? "0%" : 100 - size.dbInUse() * 100 / size.db() + "%",
-        Units.bytes(size.dbQuota()),
+        ByteSizes.format(size.dbQuota()),
         Boolean.toString(status.leader() == status.header().memberId()),
         Boolean.toString(status.isLearner()),
         Long.toUnsignedString(status.position().raftTerm()),

@@ -13,6 +13,7 @@ import dev.etcdj.etcdctl.text.Units;
 import dev.etcdj.proto.etcdjpb.RequestStage;
 import dev.etcdj.proto.etcdjpb.SlowRequest;
 import dev.etcdj.proto.etcdjpb.SlowRequestsResponse;
+import dev.etcdj.proto.text.ByteSizes;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -141,8 +142,8 @@ public record SlowReport(
         entry.member,
         SafeText.of(user + request.getAddress()),
         SafeText.of(method.substring(method.lastIndexOf('/') + 1)),
-        Units.bytes(request.getRequestBytes()),
-        Units.bytes(request.getResponseBytes()),
+        ByteSizes.format(request.getRequestBytes()),
+        ByteSizes.format(request.getResponseBytes()),
         SafeText.range(request.getKey(), request.getRangeEnd()) + keys + SafeText.of(error));
   }
 

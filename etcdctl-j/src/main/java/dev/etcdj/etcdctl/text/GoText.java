@@ -1,12 +1,12 @@
 package dev.etcdj.etcdctl.text;
 
 import com.google.protobuf.ByteString;
+import dev.etcdj.proto.text.GoNumbers;
 import dev.etcdj.proto.text.GoQuotes;
 import java.io.ByteArrayOutputStream;
 import java.math.BigInteger;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
-import java.util.Locale;
 
 /// Text as etcdctl reads and prints it: quoted strings, numbers and switches in Go's notation,
 /// whose exact form scripts depend on.
@@ -91,11 +91,11 @@ public final class GoText {
   ///
   /// @throws IllegalArgumentException with Go's words
   public static boolean parseBool(String text) {
-    return switch (text) {
-      case "1", "t", "T", "TRUE", "true", "True" -> true;
-      case "0", "f", "F", "FALSE", "false", "False" -> false;
-      default -> throw new IllegalArgumentException(syntax("ParseBool", text));
-    };
+    try {
+      return GoNumbers.parseBool(text);
+    } catch (IllegalArgumentException e) {
+      throw new IllegalArgumentException(syntax("ParseBool", text), e);
+    }
   }
 
   /// Reads a signed 64-bit number; `radix` 0 takes it from a prefix such as `0x`.
@@ -135,30 +135,9 @@ public final class GoText {
   }
 
   private static BigInteger parse(String function, String text, int radix) {
-    String digits = text;
-    String sign = "";
-    if (digits.startsWith("-") || digits.startsWith("+")) {
-      sign = digits.startsWith("-") ? "-" : "";
-      digits = digits.substring(1);
-    }
-    int base = radix;
-    if (base == 0) {
-      String lower = digits.toLowerCase(Locale.ROOT);
-      base = 10;
-      if (lower.startsWith("0x") || lower.startsWith("0b") || lower.startsWith("0o")) {
-        base = lower.charAt(1) == 'x' ? 16 : lower.charAt(1) == 'b' ? 2 : 8;
-        digits = digits.substring(2);
-      } else if (lower.length() > 1 && lower.startsWith("0")) {
-        base = 8;
-        digits = digits.substring(1);
-      }
-    }
-    if (digits.isEmpty() || digits.startsWith("-") || digits.startsWith("+")) {
-      throw new IllegalArgumentException(syntax(function, text));
-    }
     try {
-      return new BigInteger(sign + digits, base);
-    } catch (NumberFormatException e) {
+      return radix == 0 ? GoNumbers.parse(text) : new BigInteger(text, radix);
+    } catch (IllegalArgumentException e) {
       throw new IllegalArgumentException(syntax(function, text), e);
     }
   }

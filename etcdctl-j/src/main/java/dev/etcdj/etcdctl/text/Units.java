@@ -2,32 +2,12 @@ package dev.etcdj.etcdctl.text;
 
 import java.math.BigDecimal;
 import java.math.MathContext;
-import java.math.RoundingMode;
 import java.time.Duration;
 import java.util.Locale;
 
-/// Formats sizes, times and counts for people.
+/// Formats times and counts for people.
 public final class Units {
-  private static final String[] UNITS = {"B", "kB", "MB", "GB", "TB", "PB", "EB"};
-
   private Units() {}
-
-  /// A size in decimal units: one decimal below ten, none from there on.
-  public static String bytes(long size) {
-    if (size < 10) {
-      return size + " B";
-    }
-    int unit = 0;
-    BigDecimal value = BigDecimal.valueOf(size);
-    BigDecimal thousand = BigDecimal.valueOf(1000);
-    while (value.compareTo(thousand) >= 0) {
-      value = value.divide(thousand);
-      unit++;
-    }
-    BigDecimal tenths = value.setScale(1, RoundingMode.HALF_UP);
-    int decimals = tenths.compareTo(BigDecimal.TEN) < 0 ? 1 : 0;
-    return tenths.setScale(decimals, RoundingMode.HALF_EVEN).toPlainString() + " " + UNITS[unit];
-  }
 
   /// A time with two significant digits, such as `1.2ms`; from a minute on, in whole seconds.
   public static String seconds(double seconds) {

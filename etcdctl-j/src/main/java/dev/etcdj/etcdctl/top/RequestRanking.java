@@ -9,6 +9,7 @@ import dev.etcdj.etcdctl.text.Units;
 import dev.etcdj.proto.etcdjpb.TopEntry;
 import dev.etcdj.proto.etcdjpb.TopRequest;
 import dev.etcdj.proto.etcdjpb.TopResponse;
+import dev.etcdj.proto.text.ByteSizes;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
@@ -159,7 +160,7 @@ public record RequestRanking(
     String rate =
         (figures.getEstimated() ? "~" : "")
             + (order == TopRequest.Order.BYTES
-                ? Units.bytes(Math.round(entry.rate))
+                ? ByteSizes.format(Math.round(entry.rate))
                 : Units.rate(entry.rate));
     String share = Units.percent(entry.rate, total.rate);
     String name = figures.getName().isEmpty() ? "(none)" : SafeText.of(figures.getName());
@@ -174,8 +175,8 @@ public record RequestRanking(
             name,
             Units.count(figures.getReads()),
             Units.count(figures.getWrites()),
-            Units.bytes(figures.getRequestBytes()),
-            Units.bytes(figures.getResponseBytes()),
+            ByteSizes.format(figures.getRequestBytes()),
+            ByteSizes.format(figures.getResponseBytes()),
             String.join(",", entry.members),
             SafeText.of(figures.getExample()));
   }
@@ -194,8 +195,8 @@ public record RequestRanking(
           ", %s reads, %s in, %s out"
               .formatted(
                   Units.count(all.getReads()),
-                  Units.bytes(all.getRequestBytes()),
-                  Units.bytes(all.getResponseBytes()));
+                  ByteSizes.format(all.getRequestBytes()),
+                  ByteSizes.format(all.getResponseBytes()));
     }
     if (entries.stream().anyMatch(entry -> entry.figures.getEstimated())) {
       head += "; ~ marks estimates";

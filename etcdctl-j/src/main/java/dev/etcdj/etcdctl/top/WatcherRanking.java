@@ -13,6 +13,7 @@ import dev.etcdj.etcdctl.text.Units;
 import dev.etcdj.proto.etcdjpb.WatchStreamInfo;
 import dev.etcdj.proto.etcdjpb.WatchStreamsResponse;
 import dev.etcdj.proto.etcdjpb.WatchedRange;
+import dev.etcdj.proto.text.ByteSizes;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -126,7 +127,7 @@ public record WatcherRanking(List<Entry> entries, long streams, long watchers, L
     return List.of(
         stream.getStalledMillis() == 0 ? "-" : Units.seconds(stream.getStalledMillis() / 1e3),
         Units.count(stream.getBacklogRevisions()),
-        Units.bytes(stream.getSentBytes()),
+        ByteSizes.format(stream.getSentBytes()),
         Units.seconds(stream.getAgeMillis() / 1e3),
         entry.member,
         SafeText.of(stream.getAddress()),

@@ -10,7 +10,7 @@ import dev.etcdj.client.maintenance.StatusResponse;
 import dev.etcdj.client.transport.ResponseHeader;
 import dev.etcdj.etcdctl.console.Console;
 import dev.etcdj.etcdctl.console.Failure;
-import dev.etcdj.etcdctl.text.Units;
+import dev.etcdj.proto.text.ByteSizes;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.nio.charset.StandardCharsets;
@@ -105,11 +105,11 @@ class PrinterTest {
 
   @Test
   void sizesAreDecimal() {
-    assertEquals("0 B", Units.bytes(0));
-    assertEquals("9 B", Units.bytes(9));
-    assertEquals("999 B", Units.bytes(999));
-    assertEquals("1.0 kB", Units.bytes(1000));
-    assertEquals("20 kB", Units.bytes(20480));
-    assertEquals("2.1 GB", Units.bytes(2147483648L));
+    assertEquals("0 B", ByteSizes.format(0));
+    assertEquals("9 B", ByteSizes.format(9));
+    assertEquals("999 B", ByteSizes.format(999));
+    assertEquals("1.0 kB", ByteSizes.format(1000));
+    assertEquals("20 kB", ByteSizes.format(20480));
+    assertEquals("2.1 GB", ByteSizes.format(2147483648L));
   }
 }

@@ -36,6 +36,11 @@ class GoTextTest {
     assertEquals(-5, GoText.parseInt("-5", 10));
     assertEquals(0x1f, GoText.parseInt("1f", 16));
     assertEquals(8, GoText.parseInt("010", 0));
+    assertEquals(1000, GoText.parseInt("1_000", 0));
+    for (String text : new String[] {"1_", "1__0", "_1", "0x", "+-1", ""}) {
+      assertThrows(IllegalArgumentException.class, () -> GoText.parseInt(text, 0), text);
+    }
+    assertThrows(IllegalArgumentException.class, () -> GoText.parseInt("1_000", 10));
     assertEquals(-1L, GoText.parseUnsigned("ffffffffffffffff", 16));
     assertEquals(
         "strconv.ParseInt: parsing \"zz\": invalid syntax",

@@ -5,11 +5,11 @@ import dev.etcdj.mvcc.backend.Bucket;
 import dev.etcdj.mvcc.backend.LmdbBackend;
 import dev.etcdj.mvcc.bbolt.BboltReader;
 import dev.etcdj.proto.check.StorageException;
+import dev.etcdj.proto.files.FileErrors;
 import dev.etcdj.server.durable.OfflineKeys;
 import dev.etcdj.server.durable.snapshot.FileDigest;
 import java.io.IOException;
 import java.io.InputStream;
-import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
@@ -43,11 +43,9 @@ public final class BackupFile implements AutoCloseable {
     try {
       Files.newByteChannel(file).close();
     } catch (NoSuchFileException e) {
-      throw new OfflineException(call + " " + file + ": no such file or directory", e);
-    } catch (AccessDeniedException e) {
-      throw new OfflineException("open " + file + ": permission denied", e);
+      throw new OfflineException(call + " " + file + ": " + FileErrors.reason(e), e);
     } catch (IOException e) {
-      throw new OfflineException("open " + file + ": " + e.getMessage(), e);
+      throw new OfflineException(FileErrors.unreadable(file, e), e);
     }
   }
 

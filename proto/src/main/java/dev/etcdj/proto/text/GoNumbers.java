@@ -4,18 +4,27 @@ import java.math.BigInteger;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/// Whole numbers as Go's flags take them: also `0x10`, `0b11`, `010`, `1_000`.
+/// Booleans and whole numbers as Go's flags take them: also `0x10`, `0b11`, `010`, `1_000`.
 public final class GoNumbers {
   private static final Pattern NUMBER =
       Pattern.compile(
           "([+-]?)(?:0[xX](?<hex>[0-9a-fA-F_]+)|0[bB](?<binary>[01_]+)|0[oO]?(?<octal>[0-7_]+)"
-              + "|(?<decimal>0|[1-9][0-9_]*))");
+              + "|(?<decimal>0|[1-9][0-9_]*))(?<!_)");
   private static final long UINT32_MAX = 0xffff_ffffL;
 
   private GoNumbers() {}
 
+  /// @throws IllegalArgumentException `parse error`
+  public static boolean parseBool(String text) {
+    return switch (text) {
+      case "1", "t", "T", "true", "TRUE", "True" -> true;
+      case "0", "f", "F", "false", "FALSE", "False" -> false;
+      default -> throw new IllegalArgumentException("parse error");
+    };
+  }
+
   public static boolean isNumber(String text) {
-    return NUMBER.matcher(text).matches();
+    return NUMBER.matcher(text).matches() && !text.contains("__");
   }
 
   /// A number from `min` to `max`; without a sign when `min` is 0.
@@ -36,7 +45,7 @@ public final class GoNumbers {
   /// @throws IllegalArgumentException `parse error`
   public static BigInteger parse(String text) {
     Matcher number = NUMBER.matcher(text);
-    if (!number.matches()) {
+    if (!number.matches() || text.contains("__")) {
       throw new IllegalArgumentException("parse error");
     }
     BigInteger value =

@@ -6,11 +6,11 @@ import dev.etcdj.core.consensus.peer.PeerCalls;
 import dev.etcdj.core.consensus.propose.Timers;
 import dev.etcdj.server.config.ServerConfig;
 import dev.etcdj.server.durable.StartException;
+import dev.etcdj.server.transport.http.BoundSocket;
 import dev.etcdj.server.transport.http.ConnectionCounts;
 import dev.etcdj.server.transport.http.ConnectionLimit;
 import dev.etcdj.server.transport.http.EventLoops;
 import dev.etcdj.server.transport.http.HttpReply;
-import dev.etcdj.server.transport.http.HttpServerHandler;
 import dev.etcdj.server.transport.http.HttpServerOptions;
 import dev.etcdj.server.transport.http.ListenPoint;
 import dev.etcdj.server.transport.http.Listener;
@@ -131,17 +131,7 @@ public final class EmptyMember implements AutoCloseable {
     ConnectionLimit limit = new ConnectionLimit(port, MAX_CONNECTIONS, ConnectionCounts.NONE);
     HttpServerOptions options = new HttpServerOptions(router, READ_TIMEOUT_NANOS);
     for (ListenPoint point : points) {
-      listeners.add(
-          Listener.open(
-              loops,
-              point,
-              limit,
-              ctx -> {
-                if (point.takesTls()) {
-                  tls.accept(ctx.pipeline(), point.takesPlain());
-                }
-                HttpServerHandler.install(ctx, options);
-              }));
+      listeners.add(Listener.openHttp(loops, BoundSocket.bind(loops, point), limit, tls, options));
     }
   }
 

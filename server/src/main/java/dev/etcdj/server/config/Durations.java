@@ -18,21 +18,8 @@ public final class Durations {
     try {
       return DurationParser.parse(text);
     } catch (IllegalArgumentException e) {
-      throw withExample(e);
+      throw new IllegalArgumentException(
+          e.getMessage() + "; expected a duration such as 30s or 1h30m");
     }
-  }
-
-  /// As [#parse], with the unit `d` of 24 hours, which Go lacks: `7d`, `1d12h`.
-  public static long parseWithDays(String text) {
-    try {
-      return DurationParser.parseWithDays(text);
-    } catch (IllegalArgumentException e) {
-      throw withExample(e);
-    }
-  }
-
-  private static IllegalArgumentException withExample(IllegalArgumentException e) {
-    return new IllegalArgumentException(
-        e.getMessage() + "; expected a duration such as 30s or 1h30m");
   }
 }

@@ -4,6 +4,8 @@ import com.google.gson.JsonObject;
 import com.google.gson.JsonParseException;
 import com.google.gson.JsonParser;
 import com.google.gson.JsonPrimitive;
+import dev.etcdj.proto.text.ByteSizes;
+import dev.etcdj.proto.text.DurationParser;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;
@@ -190,7 +192,7 @@ public record LogConfig(
           }
         }
         convertUnit(json, "maxsize", ByteSizes::parse, 1 << 20);
-        convertUnit(json, "maxage", Durations::parseWithDays, TimeUnit.DAYS.toNanos(1));
+        convertUnit(json, "maxage", DurationParser::parseWithDays, TimeUnit.DAYS.toNanos(1));
         return new Rotation(
             number(json, "maxsize", 100),
             number(json, "maxage", 0),

@@ -18,7 +18,6 @@ import dev.etcdj.server.transport.http.ConnectionLimit;
 import dev.etcdj.server.transport.http.EventLoops;
 import dev.etcdj.server.transport.http.HealthEndpoints;
 import dev.etcdj.server.transport.http.HealthProbe;
-import dev.etcdj.server.transport.http.HttpServerHandler;
 import dev.etcdj.server.transport.http.HttpServerOptions;
 import dev.etcdj.server.transport.http.ListenPoint;
 import dev.etcdj.server.transport.http.Listener;
@@ -173,19 +172,8 @@ final class ClientListener implements AutoCloseable {
 
   private Listener listenForHttp(BoundSocket socket, ConnectionLimit limit, Router served)
       throws IOException {
-    ListenPoint point = socket.point();
     HttpServerOptions options = new HttpServerOptions(served, ClientPort.HEADER_NANOS, memory);
-    Listener listener =
-        Listener.open(
-            loops,
-            socket,
-            limit,
-            ctx -> {
-              if (point.takesTls()) {
-                tls.accept(ctx.pipeline(), point.takesPlain());
-              }
-              HttpServerHandler.install(ctx, options);
-            });
+    Listener listener = Listener.openHttp(loops, socket, limit, tls, options);
     httpListeners.add(listener);
     return listener;
   }

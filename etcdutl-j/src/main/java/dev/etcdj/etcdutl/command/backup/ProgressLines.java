@@ -1,7 +1,7 @@
 package dev.etcdj.etcdutl.command.backup;
 
+import dev.etcdj.proto.text.ByteSizes;
 import dev.etcdj.server.backup.archive.BackupProgress;
-import dev.etcdj.server.config.ByteSizes;
 import java.io.PrintStream;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;

@@ -7,7 +7,7 @@ import dev.etcdj.etcdctl.text.Columns;
 import dev.etcdj.etcdutl.command.CommandContext;
 import dev.etcdj.etcdutl.offline.BackupStatus;
 import dev.etcdj.etcdutl.offline.HistoryHash;
-import dev.etcdj.server.config.ByteSizes;
+import dev.etcdj.proto.text.ByteSizes;
 import java.util.List;
 import java.util.stream.Stream;
 

@@ -4,8 +4,8 @@ import static dev.etcdj.server.config.ConfigException.refused;
 import static dev.etcdj.server.config.ConfigException.require;
 
 import com.google.protobuf.ByteString;
+import dev.etcdj.proto.text.ByteSizes;
 import dev.etcdj.proto.text.NearestName;
-import dev.etcdj.server.config.ByteSizes;
 import dev.etcdj.server.config.ConfigException;
 import dev.etcdj.server.config.yaml.YamlDocument;
 import java.math.BigDecimal;

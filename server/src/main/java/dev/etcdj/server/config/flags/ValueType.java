@@ -1,8 +1,8 @@
 package dev.etcdj.server.config.flags;
 
+import dev.etcdj.proto.text.ByteSizes;
+import dev.etcdj.proto.text.DurationParser;
 import dev.etcdj.proto.text.GoNumbers;
-import dev.etcdj.server.config.ByteSizes;
-import dev.etcdj.server.config.Durations;
 import dev.etcdj.server.config.Feature;
 import dev.etcdj.server.config.Urls;
 import java.net.URI;
@@ -21,7 +21,8 @@ import java.util.function.Function;
 /// @param parser takes it from text; throws [IllegalArgumentException] in Go's words
 record ValueType<T>(String name, FileForm form, Function<String, T> parser) {
   static final ValueType<String> TEXT = new ValueType<>("text", FileForm.TEXT, text -> text);
-  static final ValueType<Boolean> BOOL = new ValueType<>("bool", FileForm.BOOL, ValueType::bool);
+  static final ValueType<Boolean> BOOL =
+      new ValueType<>("bool", FileForm.BOOL, GoNumbers::parseBool);
   static final ValueType<Integer> INT =
       new ValueType<>(
           "number",
@@ -127,14 +128,6 @@ record ValueType<T>(String name, FileForm form, Function<String, T> parser) {
         });
   }
 
-  private static boolean bool(String text) {
-    return switch (text) {
-      case "1", "t", "T", "true", "TRUE", "True" -> true;
-      case "0", "f", "F", "false", "FALSE", "False" -> false;
-      default -> throw new IllegalArgumentException("parse error");
-    };
-  }
-
   /// A number in the unit that etcd's flag implies, or else a value that names its unit.
   ///
   /// @param kind what the documentation calls a value with a unit
@@ -159,7 +152,7 @@ record ValueType<T>(String name, FileForm form, Function<String, T> parser) {
 
   /// Converts a duration to a count of `unit`. It refuses a fraction instead of rounding it.
   private static int whole(String duration, Duration unit) {
-    long nanos = Durations.parseWithDays(duration);
+    long nanos = DurationParser.parseWithDays(duration);
     if (nanos < 0 || nanos % unit.toNanos() != 0) {
       throw new ArithmeticException(duration + " is not a multiple of " + unit);
     }
@@ -174,7 +167,7 @@ record ValueType<T>(String name, FileForm form, Function<String, T> parser) {
 
   private static long durationWithDays(String text) {
     try {
-      return Durations.parseWithDays(text);
+      return DurationParser.parseWithDays(text);
     } catch (IllegalArgumentException e) {
       throw new IllegalArgumentException("expected a duration such as 250ms, 1h30m or 7d", e);
     }
@@ -182,7 +175,7 @@ record ValueType<T>(String name, FileForm form, Function<String, T> parser) {
 
   private static long duration(String text) {
     try {
-      return Durations.parse(text);
+      return DurationParser.parse(text);
     } catch (IllegalArgumentException e) {
       throw new IllegalArgumentException("parse error; expected " + FileForm.NANOS.example(), e);
     }
@@ -217,7 +210,7 @@ record ValueType<T>(String name, FileForm form, Function<String, T> parser) {
             Feature.named(name)
                 .orElseThrow(
                     () -> new IllegalArgumentException("unrecognized feature gate: " + name)),
-            bool(value));
+            GoNumbers.parseBool(value));
       } catch (IllegalArgumentException e) {
         if (!"parse error".equals(e.getMessage())) {
           throw e;

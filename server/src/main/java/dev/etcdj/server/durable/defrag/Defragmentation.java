@@ -2,7 +2,7 @@ package dev.etcdj.server.durable.defrag;
 
 import dev.etcdj.mvcc.backend.Backend;
 import dev.etcdj.proto.check.StorageException;
-import dev.etcdj.server.config.ByteSizes;
+import dev.etcdj.proto.text.ByteSizes;
 import java.nio.file.Path;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.ReentrantLock;

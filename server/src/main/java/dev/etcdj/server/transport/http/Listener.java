@@ -1,5 +1,6 @@
 package dev.etcdj.server.transport.http;
 
+import dev.etcdj.server.transport.tls.Tls;
 import io.netty.bootstrap.ServerBootstrap;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFuture;
@@ -39,7 +40,28 @@ public final class Listener implements AutoCloseable {
     return open(loops, BoundSocket.bind(loops, point), limit, setUp);
   }
 
-  /// The same for a socket that was bound earlier.
+  /// Serves HTTP/1.1 on `socket`, with `tls` if its URL asks for that.
+  public static Listener openHttp(
+      EventLoops loops,
+      BoundSocket socket,
+      ConnectionLimit limit,
+      Tls tls,
+      HttpServerOptions options)
+      throws IOException {
+    ListenPoint point = socket.point();
+    return open(
+        loops,
+        socket,
+        limit,
+        ctx -> {
+          if (point.takesTls()) {
+            tls.accept(ctx.pipeline(), point.takesPlain());
+          }
+          HttpServerHandler.install(ctx, options);
+        });
+  }
+
+  /// Listens on a socket that was bound earlier.
   public static Listener open(
       EventLoops loops,
       BoundSocket socket,

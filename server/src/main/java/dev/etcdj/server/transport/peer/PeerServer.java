@@ -4,10 +4,10 @@ import dev.etcdj.core.consensus.peer.PeerCalls;
 import dev.etcdj.core.membership.Member;
 import dev.etcdj.core.membership.MemberJson;
 import dev.etcdj.core.membership.Membership;
+import dev.etcdj.server.transport.http.BoundSocket;
 import dev.etcdj.server.transport.http.ConnectionLimit;
 import dev.etcdj.server.transport.http.EventLoops;
 import dev.etcdj.server.transport.http.HttpReply;
-import dev.etcdj.server.transport.http.HttpServerHandler;
 import dev.etcdj.server.transport.http.HttpServerOptions;
 import dev.etcdj.server.transport.http.ListenPoint;
 import dev.etcdj.server.transport.http.Listener;
@@ -122,16 +122,7 @@ public final class PeerServer implements AutoCloseable {
       HttpServerOptions options = new HttpServerOptions(router, readTimeoutNanos);
       for (ListenPoint point : points) {
         listeners.add(
-            Listener.open(
-                loops,
-                point,
-                limit,
-                ctx -> {
-                  if (point.takesTls()) {
-                    tls.accept(ctx.pipeline(), point.takesPlain());
-                  }
-                  HttpServerHandler.install(ctx, options);
-                }));
+            Listener.openHttp(loops, BoundSocket.bind(loops, point), limit, tls, options));
       }
     } catch (IOException | RuntimeException failure) {
       close();

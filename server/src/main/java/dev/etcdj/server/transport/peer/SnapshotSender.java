@@ -1,8 +1,8 @@
 package dev.etcdj.server.transport.peer;
 
 import dev.etcdj.core.snapshot.SnapshotSource;
+import dev.etcdj.proto.text.ByteSizes;
 import dev.etcdj.raft.message.Message;
-import dev.etcdj.server.config.ByteSizes;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;

@@ -1,7 +1,8 @@
-package dev.etcdj.server.config;
+package dev.etcdj.proto.text;
 
 import java.math.BigDecimal;
 import java.math.BigInteger;
+import java.math.RoundingMode;
 import java.util.Locale;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -37,16 +38,20 @@ public final class ByteSizes {
     throw new IllegalArgumentException("expected a size such as 512MiB, 1.5GiB or 2GB");
   }
 
-  /// Uses decimal units, with one decimal place below ten.
-  public static String format(long bytes) {
-    double value = bytes;
+  /// A size in decimal units: one decimal below ten, none from there on.
+  public static String format(long size) {
+    if (size < 10) {
+      return size + " B";
+    }
     int unit = 0;
-    while (value >= 1000) {
-      value /= 1000;
+    BigDecimal value = BigDecimal.valueOf(size);
+    BigDecimal thousand = BigDecimal.valueOf(1000);
+    while (value.compareTo(thousand) >= 0) {
+      value = value.divide(thousand);
       unit++;
     }
-    double tenths = Math.floor(value * 10 + 0.5) / 10;
-    String form = unit > 0 && tenths < 10 ? "%.1f %s" : "%.0f %s";
-    return String.format(Locale.ROOT, form, tenths, UNITS[unit]);
+    BigDecimal tenths = value.setScale(1, RoundingMode.HALF_UP);
+    int decimals = tenths.compareTo(BigDecimal.TEN) < 0 ? 1 : 0;
+    return tenths.setScale(decimals, RoundingMode.HALF_EVEN).toPlainString() + " " + UNITS[unit];
   }
 }
