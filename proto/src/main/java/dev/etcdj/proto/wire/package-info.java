@@ -1,4 +1,4 @@
-/// Defines a message that writes its own protobuf encoding.
+/// Defines a message that writes its own protobuf encoding, and the range of a prefix.
 ///
 /// The server's state machine builds each response as a [WireMessage], and its transport sends it.
 @NullMarked

@@ -102,9 +102,13 @@ public final class YamlDocument {
     } catch (IOException e) {
       throw refused(FileErrors.unreadable(file, e));
     } catch (MarkedYAMLException e) {
+      // SnakeYAML names the space that follows a tab.
+      String problem =
+          String.valueOf(e.getProblem())
+              .replaceFirst("^found character '\\\\[t ].*", "found a tab; write spaces");
       throw refused(
           "error converting YAML to JSON: yaml: line %d: %s"
-              .formatted(e.getProblemMark().getLine() + 1, e.getProblem()));
+              .formatted(e.getProblemMark().getLine() + 1, problem));
     } catch (YAMLException e) {
       throw refused("error converting YAML to JSON: yaml: " + e.getMessage());
     }

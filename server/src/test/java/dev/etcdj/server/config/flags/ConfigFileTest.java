@@ -35,8 +35,8 @@ class ConfigFileTest {
         "---\nname: m1\n---\n",
         "name:\tm1\n",
         "\u00a0\u00a0name:\u00a0m1\n",
-        "name: 'm1'\t# after a tab\n",
-        "{\n \t\"name\":\t\"m1\",\n\t \t\"cipher-suites\": [\t ]\n}",
+        "name: m1\t# after a tab\n",
+        "{\n\t\"name\":\t\"m1\",\n\t\"cipher-suites\": [\n\t\t\"a\"\n\t]\n}",
         "name: !host m1\n",
         "name: m0\r\nname: m1\r\n",
         "name: m1\nNAME: m2\n",
@@ -58,8 +58,7 @@ class ConfigFileTest {
         "007, 007",
         "1.10, 1.10",
         "no, no",
-        "!!str 12, 12",
-        "\"it\\'s\", it's"
+        "!!str 12, 12"
       })
   void strings(String written, String read) throws Exception {
     assertEquals(read, load("name: " + written).identity().name());
@@ -188,6 +187,9 @@ class ConfigFileTest {
         "backend-compression: gzip | for backend-compression: expected zstd or none",
         "a: &a [*a] | anchor 'a' value contains itself",
         "`peer-transport-security:\n\tauto-tls: true` | yaml: line 2:",
+        "`name: 'm1'\t# after a tab` | yaml: line 1: found a tab; write spaces",
+        "`{\n\t \"name\": \"m1\"}` | yaml: line 2: found a tab; write spaces",
+        "name: \"it\\'s\" | yaml: line 1: found unknown escape character '",
         "data-dir: \"a\\0b\" | data-dir"
       })
   void refusalsNameTheCause(String text, String cause) {
