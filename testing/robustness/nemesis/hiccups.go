@@ -21,17 +21,16 @@ import (
 
 const (
 	// The clients go on after the hiccups until all are served normally, within these bounds.
-	// The longer one outlasts a restart on a busy machine. Until its member is back, a client cannot
+	// The longer one outlasts any restart that the check allows. Until its member is back, a client cannot
 	// learn that it has lost a watch, so a slow restart would look cheaper than a fast one.
 	shortestAftermath, longestAftermath = 6 * time.Second, 2 * time.Minute
 	// mostPrinted limits the findings in a verdict. The log has all.
 	mostPrinted = 12
 	mixedName   = "mixed"
-	releaseName = "release"
 )
 
-// contestant is one of the clusters on which the hiccups play at the same time. The clusters share no link
-// and no disk, only the CPU.
+// contestant is one of the clusters on which a schedule plays. They take turns, so that the members of each
+// get the CPU time that the manual asks for. A cluster that waits only renews its leases.
 type contestant struct {
 	*nemesis
 	clients hiccup.Cluster
@@ -83,21 +82,17 @@ func (c *comparison) start(p *programs) error {
 		}
 	}
 	add("etcd", realEtcd, programs{Server: p.Etcd}, &c.plays.Etcd)
-	add("control", realEtcd, programs{Server: p.Etcd}, &c.plays.Etcd)
 	add("build", o.server, programs{Server: p.Server}, &c.plays.Build)
 	if o.mixed && o.server != realEtcd {
 		add(mixedName, o.server, programs{Server: p.Server, Etcd: p.Etcd}, &c.mixed)
 	}
 	if p.Release != "" {
-		add(releaseName, filepath.Dir(filepath.Dir(p.Release)), programs{Server: p.Release, Release: p.Release}, &c.plays.Release)
+		add("release", filepath.Dir(filepath.Dir(p.Release)), programs{Server: p.Release, Release: p.Release}, &c.plays.Release)
 	}
-	if err != nil {
-		return err
-	}
-	return c.onAll(func(_ int, each *contestant) error { return each.cluster.start() })
+	return err
 }
 
-// add gives a cluster of etcd-j the Java client of its own checkout, and etcd that of this one.
+// add starts a cluster. One of etcd-j gets the Java client of its own checkout, and etcd gets that of this one.
 func (c *comparison) add(o *options, p *programs, costs *[]hiccup.Costs) error {
 	logf := func(format string, values ...any) { c.logf(o.clusterName+": "+format, values...) }
 	cluster, err := newCluster(o, p, logf)
@@ -129,20 +124,7 @@ func (c *comparison) add(o *options, p *programs, costs *[]hiccup.Costs) error {
 	}
 	clients.Leases = hiccup.StartLeases(pb.NewLeaseClient(clients.Members[hiccup.Follower].ActiveConnection()))
 	c.contestants = append(c.contestants, &contestant{&nemesis{cluster: cluster, logf: logf}, clients, costs})
-	return nil
-}
-
-func (c *comparison) onAll(f func(int, *contestant) error) error {
-	var calls errgroup.Group
-	for i, each := range c.contestants {
-		calls.Go(func() error {
-			if err := f(i, each); err != nil {
-				return fmt.Errorf("%s: %w", each.clients.Name, err)
-			}
-			return nil
-		})
-	}
-	return calls.Wait()
+	return cluster.start()
 }
 
 // judge repeats the schedule while the build has been worse in every play.
@@ -151,8 +133,15 @@ func (c *comparison) judge(s hiccup.Schedule) error {
 	var worse, deliberate []hiccup.Finding
 	for len(c.plays.Build) == 0 || len(worse) > 0 && len(c.plays.Build) < c.options.plays {
 		c.logf("%v begins", s)
-		if err := c.play(s); err != nil {
-			return fmt.Errorf("%v: %w", s, err)
+		turns := c.contestants
+		if len(worse) > 0 {
+			// etcd, which has the first turn, also gets the last. Its plays show how much chance and the machine change a cost.
+			turns = slices.Concat(turns, turns[:1])
+		}
+		for _, each := range turns {
+			if err := each.play(s); err != nil {
+				return fmt.Errorf("%v on %s: %w", s, each.clients.Name, err)
+			}
 		}
 		worse, deliberate = c.findings(s)
 		for _, f := range slices.Concat(worse, deliberate) {
@@ -193,44 +182,30 @@ func (c *comparison) findings(s hiccup.Schedule) (worse, deliberate []hiccup.Fin
 	return append(worse, mixedWorse...), append(deliberate, mixedDeliberate...)
 }
 
-func (c *comparison) play(s hiccup.Schedule) error {
+func (c *contestant) play(s hiccup.Schedule) error {
 	ctx, stop := context.WithCancel(context.Background())
 	defer stop()
-	loads, ends := make([]*hiccup.Load, len(c.contestants)), make([]time.Time, len(c.contestants))
-	err := c.onAll(func(i int, each *contestant) (err error) {
-		if err = errors.Join(each.cluster.awaitService(each.cluster.members), each.cluster.moveLeaderTo(hiccup.Leader)); err == nil {
-			limit := hiccup.StartLimit
-			if each.clients.Name == releaseName {
-				limit = hiccup.ReleaseStartLimit
-			}
-			loads[i], err = hiccup.Start(ctx, each.clients, s, limit)
-		}
+	if err := errors.Join(c.cluster.awaitService(c.cluster.members), c.cluster.moveLeaderTo(hiccup.Leader)); err != nil {
 		return err
-	})
-	if err == nil {
-		// A cluster may have had an election while it waited for the others.
-		err = c.onAll(func(i int, each *contestant) error {
-			return errors.Join(each.cluster.moveLeaderTo(hiccup.Leader), loads[i].Compact())
-		})
 	}
+	load, err := hiccup.Start(ctx, c.clients, s)
 	if err != nil {
 		return err
 	}
-	start := time.Now()
-	err = c.onAll(func(i int, each *contestant) error {
-		err := each.injectAll(s)
-		ends[i] = time.Now()
-		time.Sleep(shortestAftermath)
-		for loads[i].CheckNormal(ends[i]) != nil && time.Since(ends[i]) < longestAftermath {
-			time.Sleep(200 * time.Millisecond)
-		}
+	// The cluster may have had an election while the clients started.
+	if err := errors.Join(c.cluster.moveLeaderTo(hiccup.Leader), load.Compact()); err != nil {
 		return err
-	})
-	for i, each := range c.contestants {
-		costs := loads[i].Costs(start, ends[i])
-		each.logf("the play of seed %d had %v", s.Seed, costs)
-		*each.costs = append(*each.costs, costs)
 	}
+	start := time.Now()
+	err = c.injectAll(s)
+	end := time.Now()
+	time.Sleep(shortestAftermath)
+	for load.CheckNormal(end) != nil && time.Since(end) < longestAftermath {
+		time.Sleep(200 * time.Millisecond)
+	}
+	costs := load.Costs(start, end)
+	c.logf("the play of seed %d had %v", s.Seed, costs)
+	*c.costs = append(*c.costs, costs)
 	return err
 }
 

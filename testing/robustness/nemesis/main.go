@@ -105,7 +105,7 @@ func parseOptions(arguments []string) (*options, error) {
 	flags.BoolVar(&o.keep, "keep", false, "keeps the folder of a run that passed too")
 	hiccups := flags.String("hiccups", "", "compares --server with etcd and --release through the short faults of these `seeds`, such as 1-20 or 3,7")
 	flags.BoolVar(&o.mixed, "mixed", false, "with --hiccups, also plays on a cluster of etcd in which one follower is the build")
-	flags.IntVar(&o.plays, "plays", 5, "with --hiccups, a seed fails if a cost is higher in each of this many plays")
+	flags.IntVar(&o.plays, "plays", 3, "with --hiccups, a seed fails if a cost is higher in each of this many plays")
 	if err := flags.Parse(arguments); err != nil {
 		return nil, err
 	}

@@ -101,7 +101,7 @@ type javaClient struct {
 func (j *JVM) openClient(ctx context.Context, name string, endpoints []string) (javaClient, error) {
 	c := javaClient{j, name}
 	context.AfterFunc(ctx, func() { c.call(ctx, "close", "-") })
-	opening, cancel := context.WithTimeout(ctx, StartLimit)
+	opening, cancel := context.WithTimeout(ctx, startLimit)
 	defer cancel()
 	return c, errors.Join(c.call(opening, "open", strings.Join(endpoints, ",")), launch.CheckRunning(j.Process))
 }

@@ -19,7 +19,7 @@ const (
 	// etcd's Go client looks for due leases, and repeats an unanswered keepalive, at this interval.
 	resendInterval = 500 * time.Millisecond
 	// mostSends bounds those repeats on one stream. etcd forwards each by itself, and the backlog of a long
-	// hiccup would take the CPU from the other clusters.
+	// hiccup would take the CPU from its members.
 	mostSends = 4
 )
 

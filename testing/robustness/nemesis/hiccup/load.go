@@ -25,6 +25,8 @@ const (
 	busyWatch = "busy-watch"
 	// quietWatch has had no event since before the last compaction.
 	quietWatch = "quiet-watch"
+	// manyLeases are the cluster's Leases.
+	manyLeases = "many leases"
 )
 
 var callKinds = []string{put, get, serializableGet, grant, renew, lock, busyWatch}
@@ -37,12 +39,9 @@ const (
 	reopenPause = 500 * time.Millisecond
 	// grantedTTL and renewedTTL are in seconds. The second outlasts a play.
 	grantedTTL, renewedTTL = 5, 300
-	// StartLimit is the time in which the clients must be served normally before a hiccup.
-	StartLimit = 2 * time.Minute
-	// ReleaseStartLimit replaces it for the release, which is only a baseline and has no start cache.
-	// On two slow cores its members need seven minutes.
-	ReleaseStartLimit = 10 * time.Minute
-	pollInterval      = 250 * time.Millisecond
+	// startLimit is the time in which the clients must be served normally before a hiccup.
+	startLimit   = 2 * time.Minute
+	pollInterval = 250 * time.Millisecond
 )
 
 type caller interface {
@@ -90,10 +89,10 @@ type stream struct {
 }
 
 // Start starts the clients, which run until ctx ends. It returns when all of them are served normally.
-func Start(ctx context.Context, c Cluster, s Schedule, limit time.Duration) (*Load, error) {
+func Start(ctx context.Context, c Cluster, s Schedule) (*Load, error) {
 	l := &Load{Cluster: c, schedule: s, ctx: ctx, id: fmt.Sprint(c.Name, "-", time.Now().UnixMilli()),
 		calls: map[Item]series{}, streams: map[Item]*stream{}}
-	starting, cancel := context.WithTimeout(ctx, limit)
+	starting, cancel := context.WithTimeout(ctx, startLimit)
 	defer cancel()
 	lease, err := c.Members[Leader].Grant(starting, renewedTTL)
 	if err != nil {
@@ -297,7 +296,7 @@ func (l *Load) Costs(start, end time.Time) Costs {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	lost, _ := l.Leases.count()
-	costs, now := Costs{{"Go", onlyFollower, "many leases", lostLeases}: float64(lost)}, time.Now()
+	costs, now := Costs{{"Go", onlyFollower, manyLeases, lostLeases}: float64(lost)}, time.Now()
 	for item, calls := range l.calls {
 		calls.addTo(costs, item, start, end, now)
 	}

@@ -16,8 +16,8 @@ const (
 // relativeMargin is the share of a baseline's cost that is added to a measure's own margin.
 const relativeMargin = 0.25
 
-// Plays has the costs of all plays of one schedule. Etcd has two for each play, since two of its clusters
-// take part. Release is empty if there is no release to compare with.
+// Plays has the costs of all plays of one schedule. Etcd may have more plays than the build.
+// Release is empty if there is no release to compare with.
 type Plays struct{ Build, Etcd, Release []Costs }
 
 // Finding is a cost that was above a baseline's in every play.
@@ -34,7 +34,7 @@ func (f Finding) String() string {
 	return fmt.Sprintf("%v: %.3g, on %s %.3g, limit %.3g", f.Item, f.build, f.Baseline, f.baseline, f.limit)
 }
 
-// Judge compares the build's best play with each baseline's worst. Elections, timers and a busy machine
+// Judge compares the build's best play with each baseline's worst. Elections and timers
 // make single plays differ, but they do not pick the same cluster each time. A baseline's range counts as
 // at least as wide as that of etcd against etcd.
 func Judge(s Schedule, p Plays) (worse, deliberate []Finding) {

@@ -58,6 +58,33 @@ func TestASlowStartIsExcusedOnlyAgainstEtcdAndForClientsThatNeedTheMember(t *tes
 	}
 }
 
+func TestTheAllowanceForARestartHasALimit(t *testing.T) {
+	for _, test := range []struct {
+		work        string
+		measure     Measure
+		down        time.Duration
+		build, etcd float64
+		excused     bool
+	}{
+		{put, timeToNormal, time.Second, 22, 4, true},
+		{put, timeToNormal, time.Second, 23, 4, false},
+		{put, timeToServe, time.Second, 23, 4, false},
+		{put, failedCalls, time.Second, 8, 0, true},
+		{put, failedCalls, time.Second, 9, 0, false},
+		{put, abnormalCalls, time.Second, 10, 0, false},
+		{session, lostLeases, time.Second, 1, 0, true},
+		{manyLeases, lostLeases, 4 * time.Second, 1, 0, false},
+		{manyLeases, lostLeases, 6 * time.Second, 1, 0, true},
+	} {
+		s := Schedule{Hiccups: []Hiccup{{Kind: "kill", Members: []int{Follower}, Lasts: test.down}}}
+		item := Item{"Go", onlyFollower, test.work, test.measure}
+		worse, deliberate := Judge(s, Plays{Build: playsOf(item, test.build), Etcd: playsOf(item, test.etcd)})
+		if len(worse)+len(deliberate) != 1 || (len(worse) == 0) != test.excused {
+			t.Errorf("%+v: worse %v, deliberate %v", test, worse, deliberate)
+		}
+	}
+}
+
 func TestLostWritesAfterAPartitionAreExcusedOnlyIfEtcdLosesOneToo(t *testing.T) {
 	lost := Item{"Java", onlyFollower, grant, failedCalls}
 	partition := Hiccup{Kind: "partition", Members: []int{Follower}, Lasts: 8 * time.Second}
