@@ -12,12 +12,10 @@ type Bench struct {
 	Warmup    time.Duration
 	Seconds   time.Duration
 	Failovers int    // how often the leader fails in each way
-	StoreMB   int    // the size of the store that is saved or defragmented
+	StoreMB   int    // the size of the store that is defragmented or evicted
 	Profile   string // file name without suffix; empty for none
 	filled    map[string]bool
 }
-
-const coldFor = 10 * time.Second
 
 // Sample is what one run of a case on one side measured.
 type Sample struct {

@@ -24,8 +24,6 @@ type Case struct {
 	Restarts bool
 	// Rounds, if it is not 0, is how many rounds the case needs.
 	Rounds int
-	// Secure asks for servers that are also reached by TLS.
-	Secure bool
 	// Factor is how many times their operations per CPU-second we want at least; 0 asks for nothing.
 	Factor float64
 	// MaxCost is how many times their CPU time per operation we may take at most; 0 asks for nothing.
@@ -61,23 +59,13 @@ const (
 	pageSpace = 100_000
 )
 
-// cases in the order in which they run: as they come first, and those that fill the store late.
+// cases in the order in which they run: those that fill the store come late.
 var cases = []Case{
-	fresh("fresh-put100", "put, 100 clients", freshOps, puts(100)),
-	fresh("fresh-put1", "put, 1 client", freshAlone, puts(1)),
-	fresh("fresh-txn", "transaction of 4 puts, 100 clients", freshOps, txns(100)),
-	fresh("fresh-get", "get linearizable, 100 clients", freshOps, gets(100, false)),
-	fresh("fresh-sget", "get serializable, 100 clients", freshOps, gets(100, true)),
-	fresh("fresh-keepalive", "lease keepalive, 100 clients", freshOps, keepAlives(100)),
-	{Name: "fresh-fanout", About: "no warm-up: event to 1,000 watchers of one key", Fresh: true, Run: freshFanOut},
-	fresh("fresh-list", "list of 1,000 keys, 16 clients", freshLists, lists("thousand", 1_000, 0, 16)),
 	{Name: "put1", About: "put, 1 client", Load: puts(1), Factor: 3},
 	{Name: "put100", About: "put, 100 clients", Load: puts(100), Factor: 4},
-	{Name: "goput", About: "put, 100 clients, etcd's Go client", Run: goClientPuts},
 	{Name: "put1000", About: "put, 1,000 clients", Load: puts(1000)},
 	{Name: "txn", About: "transaction of 4 puts, 100 clients", Load: txns(100), Factor: 4},
 	{Name: "get", About: "get linearizable, 100 clients", Load: gets(100, false), Factor: 5},
-	{Name: "goget", About: "get linearizable, 100 clients, etcd's Go client", Run: goClientGets},
 	{Name: "sget", About: "get serializable, 100 clients", Load: gets(100, true), Factor: 5},
 	{Name: "mixed", About: "mixed 3:1 get:put, 100 clients", Load: mixes(100), Factor: 3},
 	{Name: "keepalive", About: "lease keepalive, 100 clients", Load: keepAlives(100), Factor: 3},
@@ -89,24 +77,8 @@ var cases = []Case{
 	{Name: "fanout10k", About: "event to one of 10,000 watchers of 10,000 keys", Run: fanOutWide, Factor: 3,
 		Wanted: map[string]Bound{"put p99": {1, true}}},
 	{Name: "watchlat", About: "put to event, 1 watcher, 200 puts/s", Run: watchLatency},
-	{Name: "cold", About: "put, 100 clients, first 10 s after start", Run: coldPuts, Fresh: true},
-	{Name: "coldget", About: "get linearizable, 100 clients, first 10 s after start", Run: coldGets, Fresh: true},
 	{Name: "keepalive50k", About: "keepalives of 50,000 leases, 100 clients", Load: manyKeepAlives, Fresh: true, MaxCost: 0.4},
-	{Name: "memory", About: "puts, transactions, gets and events, a minute each", Run: memoryUnderLoad, Fresh: true, Wanted: map[string]Bound{
-		"RSS after the puts": {2, true}, "RSS after the transactions": {2, true}, "RSS after the gets": {2, true},
-		"RSS after the events": {2, true}, "highest of these": {Max: 300}}},
-	{Name: "token", About: "put of a user, 100 clients", Run: tokenPuts, Fresh: true, Wanted: map[string]Bound{moreByToken: {Max: 3}}},
-	{Name: "tls", About: "put by TLS, 100 clients", Run: tlsPuts, Fresh: true, Secure: true, MaxCost: 1},
-	{Name: "handshake", About: "TLS handshake, 4 clients", Run: handshakes, Fresh: true, Secure: true, MaxCost: 1},
-	{Name: "lists", About: "8 clients list 10,000 keys of 10 KB", Run: bigLists, Fresh: true, Wanted: map[string]Bound{
-		"RSS growth at peak": {Max: 512}, "list longest by median": {Max: 20}, "server CPU per list": {1, true}}},
 	{Name: "uncached", About: "pages of 20 keys beside lists, from an evicted store", Run: uncachedPages, Fresh: true},
-	{Name: "unread", About: "one client never reads a list of 100 MB, 4 do", Run: unreadList, Fresh: true, Wanted: map[string]Bound{
-		"list median beside it by alone": {Max: 1.2}}},
-	{Name: "late", About: "100 watchers start 200,000 revisions behind", Run: lateWatchers, Fresh: true, Wanted: map[string]Bound{
-		"until all have caught up": {0.2, true}, "put p99 during by idle": {Max: 3}}},
-	{Name: "snapshot", About: "backup", Run: bigSnapshot, Fresh: true, Wanted: map[string]Bound{
-		"put p99 during by idle": {Max: 1.5}, "restored in": {1, true}}},
 	{Name: "compact", About: "500,000 revisions are compacted", Run: compactAll, Headline: "compacted in", Fresh: true, Wanted: map[string]Bound{
 		"put p99 during by idle": {Max: 1.5}, "put longest during": {Max: 20}, "RSS growth at peak": {Max: 128}}},
 	{Name: "defrag", About: "defragmentation", Run: defragment, Page: defragPage, Headline: "defragmented in", Fresh: true, Wanted: map[string]Bound{
@@ -115,17 +87,10 @@ var cases = []Case{
 		"last one gone after its time": {Max: 1}, "server CPU": {0.25, true}, "put p99 during by idle": {Max: 2}}},
 	{Name: "revoke", About: "a lease with 30,000 keys is revoked", Run: revokeBig, Fresh: true, Wanted: map[string]Bound{
 		"put p99 during by idle": {Max: 3}}},
-	{Name: "squeeze", About: "puts of 1 MB, lists of 100 MB, 10,000 watchers", Run: squeeze, Fresh: true},
-	{Name: "stalled", About: "1,000 watchers that never read", Run: stalledWatchers, Fresh: true, Wanted: map[string]Bound{
-		"RSS growth at peak": {Max: 50}, "CPU after the puts by without watchers": {Max: 1.2}}},
 	{Name: "failover", About: "the leader of three fails, in four ways", Run: failover, Page: failoverPage, Restarts: true, Rounds: failoverRounds, Wanted: failoverBounds(),
 		Headline: anyPut + ".*, median|puts failed .*"},
-	{Name: "follower", About: "a restarted follower lacks 2,000 entries of 100 KB", Run: followerCatchUp, Restarts: true, Rounds: 5, Headline: "from the follower.*"},
 	{Name: "idle", About: "a member without clients", Run: idle, Page: idlePage, Fresh: true, Wanted: map[string]Bound{
 		"ready after": {1.2, true}, "CPU until ready, per member": {Max: 1}, "idle CPU, per member": {Max: 0.6}}},
-	{Name: "million", About: "1 million keys (40 B key, 256 B value)", Run: million, Fresh: true, Wanted: map[string]Bound{
-		"RSS after the load, per member": {0.7, true}, "RSS after the restart": {0.7, true}, "restart after SIGKILL until healthy": {0.4, true}}},
-	{Name: "tenmillion", About: "10 million keys (40 B key, 100 B value)", Run: tenMillion, Fresh: true},
 }
 
 func caseNamed(name string) (Case, error) {
@@ -229,16 +194,4 @@ func (b *Bench) renewing(clients, leases int, ttl int64) (Load, error) {
 	load := closedLoop(clients, func(i int) Source { return &shares[i] })
 	load.Streams = true
 	return load, granting.Wait()
-}
-
-// coldPuts and coldGets measure from the moment the servers are ready, without a warm-up.
-func coldPuts(b *Bench) (Sample, error) { return b.cold(puts(100)) }
-func coldGets(b *Bench) (Sample, error) { return b.cold(gets(100, false)) }
-
-func (b *Bench) cold(load func(*Bench) (Load, error)) (Sample, error) {
-	l, err := load(b)
-	if err != nil {
-		return Sample{}, err
-	}
-	return b.MeasureLoad(l, 0, coldFor)
 }

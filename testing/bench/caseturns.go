@@ -49,7 +49,6 @@ func (r *caseRun) start(c Case, sides ...Side) error {
 		if r.running[side.Name] != nil {
 			continue
 		}
-		side.Secure = c.Secure
 		b, err := r.newBench(side, r.size)
 		if err != nil {
 			return err

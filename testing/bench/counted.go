@@ -17,6 +17,9 @@ import (
 // countedLimit ends a counted load, or a step beside it, that hangs.
 const countedLimit = 10 * time.Minute
 
+// goClients is the number of clients that load a member with many keys.
+const goClients = 100
+
 // connections are instances of etcd's Go client.
 type connections []*clientv3.Client
 
@@ -158,3 +161,5 @@ func dropHistory(client *clientv3.Client, prefix string) error {
 	}
 	return failure(client.Compact(ctx, response.Header.Revision, clientv3.WithCompactPhysical()))
 }
+
+func failure(_ any, err error) error { return err }

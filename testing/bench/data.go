@@ -61,3 +61,17 @@ func (b *Bench) PutEach(folder string, total int64, keys int) (Histogram, error)
 	}
 	return latency, nil
 }
+
+// Revision is the store's current one.
+func (b *Bench) Revision() (int64, error) {
+	conn, err := launch.Dial(b.Endpoints[0])
+	if err != nil {
+		return 0, err
+	}
+	defer conn.Close()
+	reply, err := pb.NewKVClient(conn).Range(context.Background(), &pb.RangeRequest{Key: key("none", 0)})
+	if err != nil {
+		return 0, fmt.Errorf("reading the revision: %w", err)
+	}
+	return reply.Header.Revision, nil
+}

@@ -3,7 +3,6 @@ package main
 import (
 	"bufio"
 	"bytes"
-	"crypto/tls"
 	"encoding/binary"
 	"errors"
 	"fmt"
@@ -34,7 +33,6 @@ type H2Conn struct {
 	framer    *http2.Framer
 	reader    *bufio.Reader
 	headers   *hpack.Decoder
-	extra     []hpack.HeaderField // go along with each call
 
 	mu         sync.Mutex // guards all below
 	out        []byte
@@ -72,25 +70,12 @@ type H2Stream struct {
 	consumed int64 // of received, what the last window update did not cover
 }
 
-// DialH2 connects and exchanges prefaces. window is what the server may send ahead per stream.
-func DialH2(endpoint string, window int) (*H2Conn, error) {
+// DialH2 connects and exchanges prefaces.
+func DialH2(endpoint string) (*H2Conn, error) {
 	socket, err := net.DialTimeout("tcp", endpoint, 5*time.Second)
 	if err != nil {
 		return nil, err
 	}
-	return newH2(socket, endpoint, window)
-}
-
-// DialSecureH2 does so by TLS.
-func DialSecureH2(endpoint string, window int) (*H2Conn, error) {
-	socket, err := tls.DialWithDialer(&net.Dialer{Timeout: 30 * time.Second}, "tcp", endpoint, clientTLS)
-	if err != nil {
-		return nil, err
-	}
-	return newH2(socket, endpoint, window)
-}
-
-func newH2(socket net.Conn, endpoint string, window int) (*H2Conn, error) {
 	c := &H2Conn{
 		socket: socket, authority: endpoint, reader: bufio.NewReaderSize(socket, 256<<10),
 		nextID: 1, streams: map[uint32]*H2Stream{}, sendWindow: smallWindow,
@@ -109,11 +94,9 @@ func newH2(socket net.Conn, endpoint string, window int) (*H2Conn, error) {
 	c.framer.SetMaxReadFrameSize(1<<24 - 1)
 	c.out = append(c.out, http2.ClientPreface...)
 	c.framer.WriteSettings(
-		http2.Setting{ID: http2.SettingInitialWindowSize, Val: uint32(window)},
+		http2.Setting{ID: http2.SettingInitialWindowSize, Val: receiveWindow},
 		http2.Setting{ID: http2.SettingEnablePush, Val: 0})
-	if window > smallWindow {
-		c.framer.WriteWindowUpdate(0, uint32(window)-smallWindow)
-	}
+	c.framer.WriteWindowUpdate(0, receiveWindow-smallWindow)
 	return c, c.Flush()
 }
 
@@ -139,9 +122,6 @@ func (c *H2Conn) Open(s *H2Stream, method string, message []byte, last bool) {
 		{Name: ":authority", Value: c.authority}, {Name: "content-type", Value: "application/grpc"},
 		{Name: "user-agent", Value: "etcd-j-bench"}, {Name: "te", Value: "trailers"},
 	} {
-		c.encoder.WriteField(f)
-	}
-	for _, f := range c.extra {
 		c.encoder.WriteField(f)
 	}
 	c.frame(http2.FrameHeaders, http2.FlagHeadersEndHeaders, s.id, c.block.Bytes())

@@ -329,3 +329,23 @@ func (r *largeRun) defragment(ctx context.Context) error {
 	}
 	return r.recordSize(ctx, " afterwards")
 }
+
+func save(endpoint string, to io.Writer) (size int64, err error) {
+	conn, err := launch.Dial(endpoint)
+	if err != nil {
+		return 0, err
+	}
+	defer conn.Close()
+	stream, err := pb.NewMaintenanceClient(conn).Snapshot(context.Background(), &pb.SnapshotRequest{})
+	for err == nil {
+		var part *pb.SnapshotResponse
+		if part, err = stream.Recv(); err == nil {
+			size += int64(len(part.Blob))
+			_, err = to.Write(part.Blob)
+		}
+	}
+	if !errors.Is(err, io.EOF) {
+		return size, fmt.Errorf("saving a snapshot: %w", err)
+	}
+	return size, nil
+}

@@ -5,8 +5,6 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
-
-	"golang.org/x/net/http2/hpack"
 )
 
 // Phases of a load, in order.
@@ -25,10 +23,6 @@ type Load struct {
 	Total   int64 // how many operations to send; 0 for no end
 	// ReplyBytes is what a reply holds at least; a shorter one counts as an error.
 	ReplyBytes int64
-	// Headers go along with each call.
-	Headers []hpack.HeaderField
-	// Endpoints are those that talk TLS, for a load that does; else the run's.
-	Endpoints []string
 }
 
 // LoadRun is a running load. Connections go to the endpoints in turn, the first one's to the leader.
@@ -67,16 +61,11 @@ func StartLoad(endpoints []string, load Load) (*LoadRun, error) {
 	if load.Total > 0 {
 		r.Measure()
 	}
-	connect := DialH2
-	if load.Endpoints != nil {
-		endpoints, connect = load.Endpoints, DialSecureH2
-	}
 	for i := range load.Conns {
-		conn, err := connect(endpoints[i%len(endpoints)], receiveWindow)
+		conn, err := DialH2(endpoints[i%len(endpoints)])
 		if err != nil {
 			return nil, err
 		}
-		conn.extra = load.Headers
 		r.workers = append(r.workers, &worker{run: r, conn: conn})
 	}
 	for i := range load.Clients {

@@ -71,12 +71,6 @@ func run(args []string) error {
 			return neighboursCommand(args[1:])
 		case neighbour.Command:
 			return neighbour.Main(os.Stdin, os.Stdout)
-		case "overload":
-			return overloadCommand(args[1:])
-		case "fresh":
-			return freshCommand(args[1:])
-		case "first":
-			return firstCommand(args[1:])
 		case "rolling":
 			return rollingCommand(args[1:])
 		case "reads":
@@ -113,9 +107,6 @@ func run(args []string) error {
 const usage = `usage: testing/bench/run replay [flags]       the load of a Kubernetes control plane
        testing/bench/run cold [flags]         compares the replay's first 30 s on new clusters
        testing/bench/run neighbours [flags]   the replay beside clients that overload the member
-       testing/bench/run overload [flags]     the replay alone, at twice the capacity
-       testing/bench/run fresh [flags]        checks that a cluster that has just started fails no write
-       testing/bench/run first [flags]        the requests that three new members serve in their first second
        testing/bench/run rolling [flags]      checks that a rolling restart with TLS loses no lease, also under a CPU quota
        testing/bench/run reads [flags]        round trips of linearizable reads, and failover with lease reads
        testing/bench/run distance [flags]     large puts, a snapshot, a new member and defragmentation, with distant members
@@ -147,7 +138,7 @@ func parse() (o options, err error) {
 	finish := o.register(flag.CommandLine)
 	flag.Lookup("rounds").Usage += fmt.Sprintf("; without this flag, failover has %d rounds and cases on new clusters have %d", failoverRounds, startRounds)
 	flag.IntVar(&o.failovers, "failovers", 1, "how often the leader fails in each way, in each round of the case failover")
-	flag.IntVar(&o.storeMB, "store-mb", 2000, "megabytes of values in the cases defrag, snapshot and uncached")
+	flag.IntVar(&o.storeMB, "store-mb", 2000, "megabytes of values in the cases defrag and uncached")
 	flag.StringVar(&o.markdown, "markdown", "", "`file` to write all figures to as Markdown")
 	flag.Parse()
 

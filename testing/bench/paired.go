@@ -1,8 +1,11 @@
 package main
 
 import (
+	"errors"
 	"fmt"
+	"io"
 	"math"
+	"os"
 	"runtime"
 	"slices"
 	"time"
@@ -148,4 +151,15 @@ func controlVerdict[T any](all bySide[T], subject string, cpu func(T) float64) (
 		outcome = "fails"
 	}
 	return fmt.Sprintf("The control %s: etcd against etcd gives %.3f for the %s, and must give 1 within 5 %%.\n\n", outcome, median(r), subject), failed
+}
+
+// cache reads a file, so that both sides find theirs in memory. Some systems drop pages that were not used
+// for a minute.
+func cache(path string) error {
+	file, err := os.Open(path)
+	if err != nil {
+		return err
+	}
+	_, err = io.Copy(io.Discard, file)
+	return errors.Join(err, file.Close())
 }

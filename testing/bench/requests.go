@@ -15,7 +15,6 @@ const (
 	methodPut       = "/etcdserverpb.KV/Put"
 	methodRange     = "/etcdserverpb.KV/Range"
 	methodTxn       = "/etcdserverpb.KV/Txn"
-	methodSnapshot  = "/etcdserverpb.Maintenance/Snapshot"
 	methodKeepAlive = "/etcdserverpb.Lease/LeaseKeepAlive"
 	methodWatch     = "/etcdserverpb.Watch/Watch"
 )

@@ -12,9 +12,6 @@ func TestKeysHaveTheLengthTheyAreNamedFor(t *testing.T) {
 	if n := len(key("put", 1)); n != keyBytes {
 		t.Errorf("%d bytes", n)
 	}
-	if n := len(key(millionFolder, 1)); n != 40 {
-		t.Errorf("%d bytes", n)
-	}
 }
 
 func TestTransactionsPutFourKeysThatDiffer(t *testing.T) {
@@ -39,15 +36,15 @@ func TestTransactionsPutFourKeysThatDiffer(t *testing.T) {
 }
 
 func TestRewrittenKeysStayInTheirFolder(t *testing.T) {
-	source := putSource(millionFolder, 500, seeded(2))
-	from, to := folderRange(millionFolder)
+	source := putSource("folder", 500, seeded(2))
+	from, to := folderRange("folder")
 	for range 1_000 {
 		_, message := source.Next()
 		var put pb.PutRequest
 		if err := proto.Unmarshal(message[5:], &put); err != nil {
 			t.Fatal(err)
 		}
-		if bytes.Compare(put.Key, from) < 0 || bytes.Compare(put.Key, key(millionFolder, 500)) >= 0 || bytes.Compare(put.Key, to) >= 0 {
+		if bytes.Compare(put.Key, from) < 0 || bytes.Compare(put.Key, key("folder", 500)) >= 0 || bytes.Compare(put.Key, to) >= 0 {
 			t.Fatalf("key %q", put.Key)
 		}
 	}

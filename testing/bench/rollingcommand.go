@@ -202,3 +202,16 @@ func rollingSummary(all bySide[rolled], sides []Side) *summary {
 	all.addMedian(s, "CPU of a member since its restart, s", func(r rolled) float64 { return r.cpu.Seconds() })
 	return s
 }
+
+// newRSACertificate has the kind of key that kubeadm and etcd's own tests use.
+func (s *setup) newRSACertificate() (certificate *launch.Certificate, remove func(), err error) {
+	folder, err := os.MkdirTemp(s.folder, "pki-")
+	if err != nil {
+		return nil, nil, err
+	}
+	ca, err := launch.NewRSACA(folder)
+	if err == nil {
+		certificate, err = ca.Issue("bench", "127.0.0.1")
+	}
+	return certificate, func() { os.RemoveAll(folder) }, err
+}

@@ -15,7 +15,7 @@ func uncachedPages(b *Bench) (Sample, error) {
 	if err := b.Fill("big", keys, size); err != nil {
 		return Sample{}, err
 	}
-	d, err := b.startBadDay("background", 100)
+	d, err := b.startDisturbance("background", 100)
 	if err != nil {
 		return Sample{}, err
 	}

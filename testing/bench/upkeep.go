@@ -65,7 +65,7 @@ func (b *Bench) fillStore(folder string) error {
 
 // upkeep does the work beside the background's puts.
 func (b *Bench) upkeep(name string, work func(context.Context) error) (Sample, error) {
-	d, err := b.startBadDay("background", 100)
+	d, err := b.startDisturbance("background", 100)
 	if err != nil {
 		return Sample{}, err
 	}
@@ -88,7 +88,7 @@ func expireAll(b *Bench) (Sample, error) {
 		return Sample{}, err
 	}
 	defer conn.Close()
-	d, err := b.startBadDay("background", 100)
+	d, err := b.startDisturbance("background", 100)
 	if err != nil {
 		return Sample{}, err
 	}

@@ -1,11 +1,14 @@
 package main
 
 import (
+	"errors"
 	"fmt"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"strconv"
 	"strings"
+	"syscall"
 	"time"
 
 	"dev.etcdj/testing/kit/launch"
@@ -108,4 +111,25 @@ func cpuTime(file string) (name string, cpu time.Duration, err error) {
 // syncs counts the log's fsyncs and the backend's commits, which end in one each.
 func syncs(url string) (uint64, error) {
 	return launch.SumMetrics(url, "etcd_disk_wal_fsync_duration_seconds_count ", "etcd_disk_backend_commit_duration_seconds_count ")
+}
+
+// allocated is how much disk a file or folder takes, holes and preallocation as the disk counts them.
+func allocated(path string) (bytes int64, err error) {
+	err = filepath.WalkDir(path, func(_ string, entry fs.DirEntry, err error) error {
+		var info fs.FileInfo
+		if err == nil {
+			info, err = entry.Info()
+		}
+		if entry != nil && errors.Is(err, fs.ErrNotExist) {
+			return nil // a running member has just deleted the file
+		}
+		if err != nil {
+			return err
+		}
+		if stat, ok := info.Sys().(*syscall.Stat_t); ok && !entry.IsDir() {
+			bytes += stat.Blocks * 512
+		}
+		return nil
+	})
+	return bytes, err
 }

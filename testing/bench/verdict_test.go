@@ -96,35 +96,3 @@ func TestGetMayTake10MillisLongerThanTheLag(t *testing.T) {
 		t.Errorf("%q failed", got)
 	}
 }
-
-func TestOverloadJudgesRenewalsAndNotWrites(t *testing.T) {
-	all := goodRounds(30)
-	for _, step := range []struct {
-		spoil func()
-		want  string
-	}{
-		{func() {}, "10 nodes: the load is beyond the capacity"},
-		{func() { all[2].Writes = failedOnce }, ""},
-		{func() { all[2].Renewals = failedOnce }, "10 nodes: no leader renewal fails"},
-	} {
-		step.spoil()
-		if got := failedNames(overloadChecks(10, all)); got != step.want {
-			t.Errorf("%q failed, want %q", got, step.want)
-		}
-	}
-}
-
-func TestFreshClusterMayBeSlowAndMustNotRefuse(t *testing.T) {
-	for want, spoil := range map[string]func(*freshRounds){
-		"":                                  func(*freshRounds) {},
-		"fresh: no write fails":             func(f *freshRounds) { f.fresh[2].WarmupWrites = failedOnce },
-		"fresh: no write of the fill fails": func(f *freshRounds) { f.fillRetries = 1 },
-		"warm: the size is carried":         func(f *freshRounds) { f.warm[2].WriteLatency = p99(100) },
-	} {
-		f := &freshRounds{fresh: goodRounds(900), warm: goodRounds(30)}
-		spoil(f)
-		if got := failedNames(f.checks()); got != want {
-			t.Errorf("%q failed, want %q", got, want)
-		}
-	}
-}

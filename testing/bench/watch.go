@@ -39,7 +39,6 @@ func stampedPuts(folder string, keys, client int) Source {
 type WatchShape struct {
 	Watches, Streams, Conns int
 	Request                 func(watch int) *pb.WatchCreateRequest
-	Stalled                 bool // stop reading once all are created
 }
 
 // Watchers are open watches and what has arrived at them.
@@ -59,20 +58,14 @@ type Watchers struct {
 type watchConn struct {
 	all     *Watchers
 	conn    *H2Conn
-	watches int
-	created int
 	latency Histogram
 }
 
 // StartWatchers creates all watches and waits until the servers have confirmed them.
 func StartWatchers(endpoints []string, shape WatchShape) (*Watchers, error) {
 	w := &Watchers{reached: make(chan struct{}, 1)}
-	window := receiveWindow
-	if shape.Stalled {
-		window = smallWindow
-	}
 	for i := range shape.Conns {
-		conn, err := DialH2(endpoints[i%len(endpoints)], window)
+		conn, err := DialH2(endpoints[i%len(endpoints)])
 		if err != nil {
 			w.Close()
 			return nil, err
@@ -84,7 +77,6 @@ func StartWatchers(endpoints []string, shape WatchShape) (*Watchers, error) {
 		n := i % len(streams)
 		c, stream := w.conns[n%len(w.conns)], &streams[n]
 		message := framed(&pb.WatchRequest{RequestUnion: &pb.WatchRequest_CreateRequest{CreateRequest: shape.Request(i)}})
-		c.watches++
 		if stream.handler == nil {
 			stream.handler = c
 			c.conn.Open(stream, methodWatch, message, false)
@@ -93,7 +85,7 @@ func StartWatchers(endpoints []string, shape WatchShape) (*Watchers, error) {
 		}
 	}
 	for _, c := range w.conns {
-		w.running.Go(func() { c.read(shape.Stalled) })
+		w.running.Go(c.read)
 	}
 	for deadline := time.Now().Add(time.Minute); w.created.Load() < int64(shape.Watches); time.Sleep(time.Millisecond) {
 		if err := w.Failure(); err != nil || time.Now().After(deadline) {
@@ -104,8 +96,8 @@ func StartWatchers(endpoints []string, shape WatchShape) (*Watchers, error) {
 	return w, nil
 }
 
-func (c *watchConn) read(stall bool) {
-	err := c.conn.Run(func() bool { return stall && c.created == c.watches })
+func (c *watchConn) read() {
+	err := c.conn.Run(func() bool { return false })
 	if err != nil {
 		c.all.fail(err)
 	}
@@ -129,7 +121,6 @@ func (c *watchConn) OnMessage(_ *H2Stream, message []byte) {
 		}
 		switch number {
 		case 3: // created
-			c.created++
 			c.all.created.Add(1)
 		case 4: // canceled
 			c.all.fail(errors.New("watch canceled"))
