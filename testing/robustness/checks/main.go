@@ -22,7 +22,6 @@ var suites = []struct {
 	run         func(o *options, args []string) error
 }{
 	{"delivery", "every event of a Kubernetes control plane's load arrives", deliveryCommand},
-	{"culprits", "etcdctl-j names five culprits that are planted under that load", culpritsCommand},
 	{"ordinary", "etcd-j serves generated work that etcd serves, under a memory limit", ordinaryCommand},
 	{"swap", "the members of an etcd cluster become etcd-j's, and go back", swapCommand},
 	{"disaster", "all members are killed, and restored from the continuous backup", disasterCommand},

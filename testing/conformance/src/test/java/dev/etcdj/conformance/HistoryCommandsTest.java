@@ -57,13 +57,13 @@ import org.junit.jupiter.api.io.TempDir;
 /// Guarantee: ten minutes after an incident, and also after the member's restart, `doctor` names it
 /// and says that it is over.
 ///
-/// Method: embedded members with a movable clock. The bench's `culprits` does the same in real
-/// time, with processes, SIGKILL and the load of a control plane.
+/// Method: embedded members with a movable clock.
 @EnabledIfSystemProperty(named = "slow", matches = ".*")
 class HistoryCommandsTest {
   private static final Duration PATIENCE = Duration.ofSeconds(60);
   private static final Duration SAMPLE = Duration.ofSeconds(10);
   private static final String DOCTOR = "doctor --window 100ms";
+  private static final String FIRST_ENTRY = "\"entries\":\\[\\{[^}]*";
 
   @TempDir Path folder;
   private final MovableClock clock = new MovableClock();
@@ -143,6 +143,20 @@ class HistoryCommandsTest {
         .build();
   }
 
+  private static void watchWithoutReading(ManagedChannel channel, String folder) {
+    ClientCall<WatchRequest, WatchResponse> call =
+        channel.newCall(WatchGrpc.getWatchMethod(), CallOptions.DEFAULT);
+    call.start(new ClientCall.Listener<>() {}, new Metadata());
+    call.sendMessage(
+        WatchRequest.newBuilder()
+            .setCreateRequest(
+                WatchCreateRequest.newBuilder()
+                    .setKey(copyFromUtf8(folder + "/"))
+                    .setRangeEnd(copyFromUtf8(folder + "0"))
+                    .setStartRevision(1))
+            .build());
+  }
+
   /// Each load is twice what its rule needs, because a sample may end in the middle of it.
   private void plantCulprits() throws Exception {
     ManagedChannel watcher = connect();
@@ -163,6 +177,7 @@ class HistoryCommandsTest {
                     .setRangeEnd(copyFromUtf8("/app/pods0"))
                     .build());
       }
+      await(FIRST_ENTRY + "\"reads\":100,", () -> run("top --by client --sort bytes -w json"));
       for (int i = 0; i < 12; i++) {
         Futures.allAsList(
                 Stream.generate(() -> KVGrpc.newFutureStub(writer).put(put("/app/hot", 1)))
@@ -172,17 +187,8 @@ class HistoryCommandsTest {
       }
       pass(SAMPLE);
 
-      ClientCall<WatchRequest, WatchResponse> unread =
-          watcher.newCall(WatchGrpc.getWatchMethod(), CallOptions.DEFAULT);
-      unread.start(new ClientCall.Listener<>() {}, new Metadata());
-      unread.sendMessage(
-          WatchRequest.newBuilder()
-              .setCreateRequest(
-                  WatchCreateRequest.newBuilder()
-                      .setKey(copyFromUtf8("/app/"))
-                      .setRangeEnd(copyFromUtf8("/app0"))
-                      .setStartRevision(1))
-              .build());
+      watchWithoutReading(lister, "/idle");
+      watchWithoutReading(watcher, "/app");
       walDisk.reportSyncsOf(TimeUnit.MILLISECONDS.toNanos(100));
       await(
           "(?s)^(?=.*watch events from default\\. Not over)(?=.*is slow\\. Not over)",
@@ -194,6 +200,8 @@ class HistoryCommandsTest {
             return run(DOCTOR);
           });
       walDisk.reportSyncsOf(0);
+      await(
+          FIRST_ENTRY + "\"stalled_seconds\":(?!0\\.0\\b)", () -> run("top --by watcher -w json"));
     } finally {
       List.of(watcher, writer, lister).forEach(ManagedChannel::shutdownNow);
     }
