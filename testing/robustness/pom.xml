@@ -45,9 +45,8 @@
       <plugin>
         <artifactId>maven-surefire-plugin</artifactId>
         <configuration>
-          <!-- A minute each. They run when -Dtest names them, as .ci/run does. -->
+          <!-- It takes a minute, and runs when -Dtest names it, as .ci/run does. -->
           <excludes>
-            <exclude>**/ClientChaosTest.java</exclude>
             <exclude>**/ReplacementTest.java</exclude>
           </excludes>
         </configuration>

@@ -15,7 +15,6 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Predicate;
 import java.util.function.ToIntFunction;
@@ -42,7 +41,6 @@ public final class FaultyLink implements AutoCloseable {
 
   private final ServerSocket listening;
   private final Set<Socket> clients = ConcurrentHashMap.newKeySet();
-  private final AtomicInteger waiting = new AtomicInteger();
   private final int target;
   private final Executor threads;
 
@@ -114,11 +112,6 @@ public final class FaultyLink implements AutoCloseable {
     cutUntilNanos = System.nanoTime() + millis * 1_000_000L;
   }
 
-  /// Whether something waits because of [#cut(Predicate)].
-  public boolean holdsBack() {
-    return waiting.get() > 0;
-  }
-
   /// Closes a connection, old or new, when it has bytes for a matching direction.
   public void refuse(Predicate<Direction> which) {
     refused = which;
@@ -175,9 +168,7 @@ public final class FaultyLink implements AutoCloseable {
 
   private void awaitPassage(Direction direction) throws InterruptedException {
     while (cut.test(direction)) {
-      waiting.incrementAndGet();
       Thread.sleep(10);
-      waiting.decrementAndGet();
     }
   }
 

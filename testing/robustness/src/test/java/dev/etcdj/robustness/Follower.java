@@ -13,7 +13,7 @@ import java.util.concurrent.TimeUnit;
 
 /// One watcher on everything from revision 1 that resumes after the last revision it saw whenever
 /// its stream breaks, on the next member (WATCH-6).
-public final class Follower implements AutoCloseable {
+final class Follower implements AutoCloseable {
   private static final ByteString ZERO = ByteString.copyFrom(new byte[1]);
 
   private final ProcessCluster cluster;
@@ -22,7 +22,7 @@ public final class Follower implements AutoCloseable {
   private volatile boolean stopping;
 
   /// Begins at once.
-  public Follower(ProcessCluster cluster, History history) {
+  Follower(ProcessCluster cluster, History history) {
     this.cluster = cluster;
     this.history = history;
     this.thread = Thread.ofVirtual().start(this::follow);
@@ -83,7 +83,7 @@ public final class Follower implements AutoCloseable {
   }
 
   /// Waits until everything up to `revision` was seen.
-  public void await(long revision, Duration limit) throws InterruptedException {
+  void await(long revision, Duration limit) throws InterruptedException {
     long end = System.nanoTime() + limit.toNanos();
     while (history.lastSeenRevision() < revision) {
       if (System.nanoTime() > end) {

@@ -16,7 +16,7 @@ import java.util.concurrent.LinkedBlockingQueue;
 
 /// What clients saw. Every written value is unique, and nothing else writes to the cluster, so the
 /// watch stream must hold one event for each revision from 2 on.
-public final class History {
+final class History {
   /// A put that was acknowledged with `revision`.
   record Acknowledged(String key, String value, long revision) {}
 
@@ -52,7 +52,7 @@ public final class History {
   }
 
   /// All events so far.
-  public synchronized List<Event> events() {
+  synchronized List<Event> events() {
     return List.copyOf(events);
   }
 

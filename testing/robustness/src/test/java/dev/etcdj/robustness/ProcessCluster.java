@@ -32,7 +32,7 @@ import java.util.function.IntUnaryOperator;
 import java.util.stream.Stream;
 
 /// A cluster of member processes on loopback ports, with one channel to each.
-public final class ProcessCluster implements AutoCloseable {
+final class ProcessCluster implements AutoCloseable {
   private static final Duration START = Duration.ofSeconds(120);
   private static final Duration STATUS = Duration.ofSeconds(20);
 
@@ -53,7 +53,7 @@ public final class ProcessCluster implements AutoCloseable {
   /// @param program what runs a member, given its flags
   /// @param front from a member's peer port to the port that the others are told, which leads there
   /// @param flags further flags for every member
-  public ProcessCluster(
+  ProcessCluster(
       Path folder, int size, List<String> program, IntUnaryOperator front, String... flags)
       throws Exception {
     this.folder = folder;
@@ -89,32 +89,42 @@ public final class ProcessCluster implements AutoCloseable {
     MemberSpec spec = newSpec(i);
     MemberAddRequest learner =
         MemberAddRequest.newBuilder().addPeerURLs(spec.peerUrl()).setIsLearner(true).build();
-    long id = change(cluster -> cluster.memberAdd(learner).getMember().getID());
+    long id = change(voters.getLast(), cluster -> cluster.memberAdd(learner).getMember().getID());
     Stream<MemberSpec> others = voters.stream().map(n -> member(n).spec());
     addProcess(spec.joinCluster(Stream.concat(others, Stream.of(spec)).toList()), program);
     members.get(i).start();
     MemberPromoteRequest promotion = MemberPromoteRequest.newBuilder().setID(id).build();
-    change(cluster -> cluster.memberPromote(promotion));
+    change(voters.getLast(), cluster -> cluster.memberPromote(promotion));
     members.get(i).awaitHealthy(START);
     voters.add(i);
   }
 
+  long id(int i) {
+    return status(i, STATUS).getHeader().getMemberId();
+  }
+
   /// Removes member `i`, whose process must end by itself.
   void remove(int i) throws Exception {
-    long id = status(i, STATUS).getHeader().getMemberId();
+    long id = id(i);
     assertTrue(voters.remove((Integer) i));
-    change(cluster -> cluster.memberRemove(MemberRemoveRequest.newBuilder().setID(id).build()));
+    askForRemoval(id, voters.getLast());
     members.get(i).awaitExit(START);
     channels.get(i).shutdownNow();
   }
 
+  /// Only asks member `asked` for the removal.
+  void askForRemoval(long id, int asked) throws Exception {
+    MemberRemoveRequest removal = MemberRemoveRequest.newBuilder().setID(id).build();
+    change(asked, cluster -> cluster.memberRemove(removal));
+  }
+
   /// Asks a voter for a change of the members until it is made: refused are those that come too
   /// soon after another.
-  private <T> T change(Function<ClusterGrpc.ClusterBlockingStub, T> request) throws Exception {
+  private <T> T change(int asked, Function<ClusterGrpc.ClusterBlockingStub, T> request) throws Exception {
     for (int attempt = 0; ; attempt++) {
       try {
         return request.apply(
-            ClusterGrpc.newBlockingStub(channel(voters.getLast()))
+            ClusterGrpc.newBlockingStub(channel(asked))
                 .withDeadlineAfter(20, TimeUnit.SECONDS));
       } catch (StatusRuntimeException refused) {
         boolean tooSoon =
@@ -133,43 +143,43 @@ public final class ProcessCluster implements AutoCloseable {
     return voters;
   }
 
-  public void start() throws Exception {
+  void start() throws Exception {
     for (MemberProcess member : members) {
       member.start();
     }
     awaitHealthy();
   }
 
-  public void awaitHealthy() throws Exception {
+  void awaitHealthy() throws Exception {
     for (MemberProcess member : members) {
       member.awaitHealthy(START);
     }
   }
 
-  public int size() {
+  int size() {
     return members.size();
   }
 
-  public MemberProcess member(int i) {
+  MemberProcess member(int i) {
     return members.get(i);
   }
 
-  public int clientPort(int i) {
+  int clientPort(int i) {
     return member(i).spec().clientPort();
   }
 
-  public ManagedChannel channel(int i) {
+  ManagedChannel channel(int i) {
     return channels.get(i);
   }
 
   /// Makes a gRPC channel that backs off from a dead member try again at once.
-  public void reconnect() {
+  void reconnect() {
     channels.forEach(ManagedChannel::resetConnectBackoff);
   }
 
   /// The member that leads: of those that say so the one with the highest term, since one that is
   /// cut off may not have noticed. Waits until there is one.
-  public int leader() throws InterruptedException {
+  int leader() throws InterruptedException {
     for (int look = 0; look < 300; look++) {
       int leader = -1;
       long term = 0;
@@ -210,7 +220,7 @@ public final class ProcessCluster implements AutoCloseable {
   }
 
   /// Whether member `i` answers a linearizable read within a second.
-  public boolean answers(int i) {
+  boolean answers(int i) {
     try {
       return read(i, Duration.ofSeconds(1)) > 0;
     } catch (StatusRuntimeException silent) {
@@ -219,7 +229,7 @@ public final class ProcessCluster implements AutoCloseable {
   }
 
   /// The current revision, by a linearizable read through member `i`.
-  public long revision(int i) {
+  long revision(int i) {
     return read(i, Duration.ofSeconds(20));
   }
 
@@ -237,7 +247,7 @@ public final class ProcessCluster implements AutoCloseable {
   }
 
   /// HashKV of member `i` at `revision`, which it has applied.
-  public HashKVResponse hash(int i, long revision) {
+  HashKVResponse hash(int i, long revision) {
     return MaintenanceGrpc.newBlockingStub(channel(i))
         .withDeadlineAfter(30, TimeUnit.SECONDS)
         .withWaitForReady()
@@ -245,7 +255,7 @@ public final class ProcessCluster implements AutoCloseable {
   }
 
   /// All members must have applied `revision`, and hold the same up to there.
-  public void compareMembers(long revision) {
+  void compareMembers(long revision) {
     List<Integer> hashes = new ArrayList<>();
     for (int i : voters) {
       assertTrue(revision(i) >= revision);
@@ -255,7 +265,7 @@ public final class ProcessCluster implements AutoCloseable {
   }
 
   /// Whether compression makes the store of member `i` smaller.
-  public boolean storesCompressed(int i) throws Exception {
+  boolean storesCompressed(int i) throws Exception {
     String metrics = member(i).get("/metrics");
     return gauge(metrics, "etcdj_mvcc_db_logical_size_in_bytes")
         > 1.5 * gauge(metrics, "etcd_mvcc_db_total_size_in_use_in_bytes");

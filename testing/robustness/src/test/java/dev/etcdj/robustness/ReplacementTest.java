@@ -1,7 +1,14 @@
 package dev.etcdj.robustness;
 
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.etcdj.proto.etcdserverpb.ClusterGrpc;
+import dev.etcdj.proto.etcdserverpb.MemberPromoteRequest;
+import dev.etcdj.proto.status.RpcError;
+import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
 import dev.etcdj.testkit.MemberProcess;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -12,7 +19,8 @@ import org.junit.jupiter.api.io.TempDir;
 
 /// Guarantee: a cluster keeps every acknowledged write, and its watch stream stays complete, while
 /// members are replaced, by real etcd's too, and while it grows and shrinks; each replacement costs
-/// at most one change of leader, and members hold the same after it.
+/// at most one change of leader, and members hold the same after it. A removed member exits with
+/// status 0, also if it was down at the time. Source: CLUS-76..103.
 ///
 /// Method: as [KillTest], with members that join as learners, are promoted, and then others
 /// removed, the leader first. The long run is `-Dreplacements=30 -Dsizes=5,1 -Dkeys=100000
@@ -33,6 +41,53 @@ class ReplacementTest {
             replace(cluster, leads ? cluster.leader() : cluster.voters().getFirst(), OURS);
           }
         });
+  }
+
+  @Test
+  void aRemovedMemberExitsAndIsForgotten(@TempDir Path folder) throws Exception {
+    try (ProcessCluster cluster = new ProcessCluster(folder, 4)) {
+      cluster.start();
+      List<Long> ids = cluster.voters().stream().map(cluster::id).toList();
+      MemberPromoteRequest promotion = MemberPromoteRequest.newBuilder().setID(ids.get(0)).build();
+      for (int asked : cluster.voters()) {
+        // Followers forward the request, and must pass on the leader's refusal.
+        var members = ClusterGrpc.newBlockingStub(cluster.channel(asked));
+        var refusal =
+            assertThrows(StatusRuntimeException.class, () -> members.memberPromote(promotion));
+        assertEquals(RpcError.MEMBER_NOT_LEARNER.text(), refusal.getStatus().getDescription());
+      }
+
+      try {
+        cluster.askForRemoval(ids.get(3), 3);
+      } catch (StatusRuntimeException e) {
+        // The member may learn of its own removal from its peers first. On etcd that call fails too.
+        assertEquals(Status.Code.UNAVAILABLE, e.getStatus().getCode(), e::toString);
+      }
+      assertExitsAsRemoved(cluster, 3);
+
+      cluster.member(2).kill();
+      cluster.voters().removeAll(List.of(2, 3));
+      cluster.askForRemoval(ids.get(2), cluster.leader());
+      cluster.member(2).start();
+      assertExitsAsRemoved(cluster, 2);
+
+      cluster.compareMembers(cluster.revision(0));
+      for (int i : cluster.voters()) {
+        String metrics = cluster.member(i).get("/metrics");
+        for (int peer = 0; peer < ids.size(); peer++) {
+          String known =
+              "etcd_network_known_peers{Local=\"%x\",Remote=\"%x\"} %d\n"
+                  .formatted(ids.get(i), ids.get(peer), cluster.voters().contains(peer) ? 1 : 0);
+          assertTrue(metrics.contains(known), known);
+        }
+      }
+    }
+  }
+
+  private static void assertExitsAsRemoved(ProcessCluster cluster, int i) throws Exception {
+    assertEquals(0, cluster.member(i).awaitExit(Duration.ofSeconds(120)));
+    String log = cluster.member(i).logText();
+    assertTrue(log.contains("the member has been permanently removed from the cluster"), log);
   }
 
   @Test

@@ -2,8 +2,7 @@
 /// what the members hold.
 ///
 /// Read in this order: the kit's `MemberProcess`, [ProcessCluster], [History] (what clients saw,
-/// and the checks), [Writers], [Follower]; then the tests. The package `chaos` has programs of the
-/// Java client meet the same.
+/// and the checks), [Writers], [Follower]; then the tests.
 @NullMarked
 package dev.etcdj.robustness;
 
