@@ -105,7 +105,8 @@ class ClientFailoverTest {
                   .map(Thread::getName)
                   .filter(name -> name.matches("(etcd-client|grpc|globalEventExecutor|nio).*"))
                   .toList();
-          return left.size() <= 2 && left.stream().allMatch(name -> name.startsWith("etcd-client-"));
+          return left.size() <= 2
+              && left.stream().allMatch(name -> name.startsWith("etcd-client-"));
         });
   }
 
@@ -242,11 +243,11 @@ class ClientFailoverTest {
       if (write.revision > 0) {
         assertEquals(List.of(write.revision), revisions, write::toString);
       } else {
-        assertTrue(revisions.size() <= (write.revision == UNKNOWN ? 1 : 0), write + " " + revisions);
+        assertTrue(
+            revisions.size() <= (write.revision == UNKNOWN ? 1 : 0), write + " " + revisions);
       }
     }
-    KeyValue leased =
-        history.stream().filter(kv -> kv.key().equals(LEASED)).toList().getLast();
+    KeyValue leased = history.stream().filter(kv -> kv.key().equals(LEASED)).toList().getLast();
     assertEquals(0, leased.version(), "the key ends with its lease");
     assertFalse(renewals.isEmpty());
     renewals.forEach(

@@ -120,12 +120,12 @@ final class ProcessCluster implements AutoCloseable {
 
   /// Asks a voter for a change of the members until it is made: refused are those that come too
   /// soon after another.
-  private <T> T change(int asked, Function<ClusterGrpc.ClusterBlockingStub, T> request) throws Exception {
+  private <T> T change(int asked, Function<ClusterGrpc.ClusterBlockingStub, T> request)
+      throws Exception {
     for (int attempt = 0; ; attempt++) {
       try {
         return request.apply(
-            ClusterGrpc.newBlockingStub(channel(asked))
-                .withDeadlineAfter(20, TimeUnit.SECONDS));
+            ClusterGrpc.newBlockingStub(channel(asked)).withDeadlineAfter(20, TimeUnit.SECONDS));
       } catch (StatusRuntimeException refused) {
         boolean tooSoon =
             refused.getStatus().getCode() == Status.Code.FAILED_PRECONDITION

@@ -7,9 +7,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import dev.etcdj.proto.etcdserverpb.ClusterGrpc;
 import dev.etcdj.proto.etcdserverpb.MemberPromoteRequest;
 import dev.etcdj.proto.status.RpcError;
+import dev.etcdj.testkit.MemberProcess;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
-import dev.etcdj.testkit.MemberProcess;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -60,7 +60,8 @@ class ReplacementTest {
       try {
         cluster.askForRemoval(ids.get(3), 3);
       } catch (StatusRuntimeException e) {
-        // The member may learn of its own removal from its peers first. On etcd that call fails too.
+        // The member may learn of its own removal from its peers first. On etcd that call fails
+        // too.
         assertEquals(Status.Code.UNAVAILABLE, e.getStatus().getCode(), e::toString);
       }
       assertExitsAsRemoved(cluster, 3);
