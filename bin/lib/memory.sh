@@ -62,21 +62,13 @@ cgroup_limit() {
   printf '%s\n' "$lowest"
 }
 
-# limit_in_file FILE: prints the last value of memory-limit in the first document of a YAML or JSON file.
-# A pipe is left for the member to read.
+# limit_in_file FILE: prints memory-limit of a configuration file, as the member's own code reads it. That takes
+# a JVM, so a file without the word is not asked. A pipe is left for the member to read. Needs $JDK and $classpath.
 limit_in_file() {
-  [ -f "$1" ] && [ -r "$1" ] || return 0
-  local line text='' quote=$'["\']?' gap='[[:space:]]*' form
-  # What remains of UTF-16 and of a byte order mark is ASCII.
-  while IFS= read -r line || [ -n "$line" ]; do
-    case $line in
-      ---*) case $text in *:*) break ;; esac ;;
-      '#'*) continue ;;
-    esac
-    text+=" ${line%%[[:blank:]]#*}"
-  done <<<"$(LC_ALL=C tr -cd '\t\n\r -~' <"$1" | tr 'A-Z\r' 'a-z\n')"
-  form=".*[[:space:]{,]${quote}memory-limit$quote$gap:$gap$quote([0-9.]+( ?[kmgt]i?b?)?)b?([][:space:],}\"']|\$)"
-  if [[ $text =~ $form ]]; then printf '%s\n' "${BASH_REMATCH[1]}"; fi
+  [ -f "$1" ] && [ -r "$1" ] && [[ $(LC_ALL=C tr -cd '[:alpha:]-' <"$1") = *[Mm][Ee][Mm][Oo][Rr][Yy]-* ]] || return 0
+  # shellcheck disable=SC2154 # the launcher sets it
+  JDK_JAVA_OPTIONS='' JAVA_TOOL_OPTIONS='' _JAVA_OPTIONS='' "$JDK/bin/java" -Xlog:disable -Xmx64m -XX:+UseSerialGC -XX:-UsePerfData \
+    -XX:TieredStopAtLevel=1 -cp "$classpath" dev.etcdj.server.config.flags.ConfigFileLimit "$1" 2>/dev/null || true
 }
 
 # memory_limit ARGUMENT…: prints the limit in bytes; nothing without one. It is the lower of

@@ -23,6 +23,7 @@ import dev.etcdj.server.observability.logging.ExitLog;
 import dev.etcdj.server.observability.logging.JavaUtilLogging;
 import dev.etcdj.server.observability.logging.Markers;
 import dev.etcdj.server.observability.logging.ProcessLog;
+import java.lang.ref.Reference;
 import java.util.List;
 import java.util.Optional;
 import org.slf4j.LoggerFactory;
@@ -68,10 +69,12 @@ public final class Main {
       refuse(e);
       return;
     }
+    var healthAddress = HealthAddress.publish(config);
     Next next;
     do {
       next = run(config, List.of(arguments));
     } while (next instanceof Next.Start);
+    Reference.reachabilityFence(healthAddress);
     System.exit(((Next.Exit) next).status());
   }
 

@@ -16,6 +16,7 @@ public record IndexMemory(long bytes) {
   private static final int HEAP_PERCENT = 40;
   private static final long JVM_BYTES = 128 * MEBIBYTE;
   private static final long MIN_LIMIT_BYTES = 192 * MEBIBYTE;
+  private static final long MAX_LAUNCHER_HEAP_BYTES = 31_744 * MEBIBYTE;
   private static final long LIMIT_STEP_BYTES = 32 * MEBIBYTE;
 
   /// Estimates from a store's rows how much heap the key index and the leases need, without
@@ -74,6 +75,10 @@ public record IndexMemory(long bytes) {
   /// Returns the heap size that the launcher script gives a member whose `--memory-limit` is
   /// `limitBytes`.
   public static long heapBytes(long limitBytes) {
+    return Math.min(heapShareBytes(limitBytes), MAX_LAUNCHER_HEAP_BYTES);
+  }
+
+  private static long heapShareBytes(long limitBytes) {
     return (Math.max(limitBytes, MIN_LIMIT_BYTES) - JVM_BYTES) / MEBIBYTE * 5 / 8 * MEBIBYTE;
   }
 
@@ -92,7 +97,7 @@ public record IndexMemory(long bytes) {
   /// key index and the leases to grow by 25%.
   public long requiredMemoryLimitBytes() {
     long limit = MIN_LIMIT_BYTES;
-    while (!fitsWithHeadroom(heapBytes(limit))) {
+    while (!fitsWithHeadroom(heapShareBytes(limit))) {
       limit += LIMIT_STEP_BYTES;
     }
     return limit;
@@ -101,12 +106,14 @@ public record IndexMemory(long bytes) {
   /// Returns a message for the operator that says how much heap the key index needs, how much it
   /// may use, and which `--memory-limit` would be enough.
   public String describe(long shareBytes) {
+    long heap = heapShareBytes(requiredMemoryLimitBytes());
     return ("the key index needs about %d MiB of memory, and its share of the heap is %d MiB;"
-            + " the member needs --memory-limit=%dMiB (a heap of %d MiB) or more")
+            + " the member needs --memory-limit=%dMiB (a heap of %d MiB%s) or more")
         .formatted(
             Math.ceilDiv(bytes, MEBIBYTE),
             Math.round((double) shareBytes / MEBIBYTE),
             requiredMemoryLimitBytes() / MEBIBYTE,
-            heapBytes(requiredMemoryLimitBytes()) / MEBIBYTE);
+            heap / MEBIBYTE,
+            heap > MAX_LAUNCHER_HEAP_BYTES ? ", which only -Xmx gives" : "");
   }
 }
