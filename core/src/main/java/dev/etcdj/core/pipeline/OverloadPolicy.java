@@ -6,8 +6,8 @@ import dev.etcdj.proto.status.EtcdException;
 /// when it opens. The call asks its permit before it uses memory, proposes an entry or reads the
 /// store. `core` uses overload control only through the policy and its permits.
 ///
-/// The server's `OverloadControl` implements this interface, and [AdmitAll] is the simplest
-/// implementation. It must be thread-safe, because all event loops call it.
+/// The server's `OverloadControl` implements this interface, and tests use the fixture
+/// `AdmitAll`. A policy must be thread-safe, because all event loops call it.
 public interface OverloadPolicy {
   /// @throws EtcdException if the call is refused
   UnaryPermit acquire(UnaryLifecycle<?> call);

@@ -7,7 +7,7 @@
 /// 3. [UnaryOperation] and [StreamOperation]: what an RPC implements.
 /// 4. [UnaryTransport] and [StreamTransport]: what the adapter for a transport, such as gRPC,
 ///    implements.
-/// 5. [OverloadPolicy]: what overload control implements. [AdmitAll] is the simplest policy.
+/// 5. [OverloadPolicy]: what overload control implements.
 ///
 /// [Access] identifies the caller with an [Authenticator] and checks the caller's permissions.
 /// [StreamAccess] tells an open stream when they are withdrawn. A [RequestObserver] gets the

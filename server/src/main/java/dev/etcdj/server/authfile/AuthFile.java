@@ -6,6 +6,7 @@ import static dev.etcdj.server.config.ConfigException.require;
 import com.google.protobuf.ByteString;
 import dev.etcdj.proto.authpb.Permission;
 import dev.etcdj.proto.text.TextFiles;
+import dev.etcdj.proto.wire.Prefixes;
 import dev.etcdj.server.config.ConfigException;
 import dev.etcdj.server.config.yaml.YamlDocument;
 import java.io.IOException;
@@ -132,7 +133,7 @@ public record AuthFile(Map<String, Account> users, Map<String, List<Permission>>
           () -> what + " has no prefix; write prefix: \"\" for all keys");
       boolean all = prefix && "".equals(written);
       ByteString key = all ? ALL_KEYS : ByteString.copyFromUtf8(text(written, what));
-      ByteString end = all ? ALL_KEYS : prefix ? prefixEnd(key) : ByteString.EMPTY;
+      ByteString end = all ? ALL_KEYS : prefix ? Prefixes.rangeEnd(key) : ByteString.EMPTY;
       Permission.Type type =
           switch (String.valueOf(fields.get("access"))) {
             case "read" -> Permission.Type.READ;
@@ -145,13 +146,6 @@ public record AuthFile(Map<String, Account> users, Map<String, List<Permission>>
       require(byRange.put(List.of(key, end), permission) == null, () -> what + " is given twice");
     }
     return new ArrayList<>(byRange.values());
-  }
-
-  /// UTF-8 has no byte 0xff, so the last byte can always be raised.
-  private static ByteString prefixEnd(ByteString prefix) {
-    byte[] end = prefix.toByteArray();
-    end[end.length - 1]++;
-    return ByteString.copyFrom(end);
   }
 
   /// @param keys the allowed keys; none allows all
