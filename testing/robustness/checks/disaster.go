@@ -196,11 +196,17 @@ func (d *disaster) endpoints() (urls []string) {
 
 func (d *disaster) round(number int, faults []disasterKind) error {
 	began := time.Now()
+	if number > 1 {
+		if err := d.takeOver(); err != nil {
+			return err
+		}
+	}
 	acks, killed, err := d.loseCluster(faults)
 	if err != nil {
 		return err
 	}
-	point, err := d.restore()
+	// The comparison of hashes needs the history, which a raised revision would compact.
+	point, err := d.restore("--copy", "--bump-revision=0")
 	if err != nil {
 		return err
 	}
@@ -274,11 +280,33 @@ func (d *disaster) loseCluster(faults []disasterKind) (acks []replay.Ack, killed
 	return d.load.Acknowledged(), killed, nil
 }
 
+// takeOver replaces the last round's copy, which is not backed up, with a cluster that continues the backup.
+func (d *disaster) takeOver() error {
+	d.cluster.Kill()
+	for _, m := range d.cluster.Members {
+		if err := os.RemoveAll(m.DataDir); err != nil {
+			return err
+		}
+	}
+	if _, err := d.restore("--take-over"); err != nil {
+		return err
+	}
+	return d.start()
+}
+
+func (d *disaster) start() error {
+	for _, m := range d.cluster.Members {
+		if err := m.Start(); err != nil {
+			return err
+		}
+	}
+	return d.cluster.AwaitReady(time.Minute)
+}
+
 // restore makes a new data directory for each member, from the backup alone.
-func (d *disaster) restore() (point restoredPoint, err error) {
+func (d *disaster) restore(flags ...string) (point restoredPoint, err error) {
 	for i, m := range d.cluster.Members {
-		// The comparison of hashes needs the history, which a bump would compact.
-		command := exec.Command(d.utl[0], slices.Concat(d.utl[1:], []string{"backup", "restore", "-w", "json", "--bump-revision=0"},
+		command := exec.Command(d.utl[0], slices.Concat(d.utl[1:], []string{"backup", "restore", "-w", "json"}, flags,
 			m.Identity.Flags(d.cluster.Identities()), d.location)...)
 		var stderr strings.Builder
 		command.Env, command.Stderr = append(os.Environ(), s3Environment...), &stderr
@@ -303,12 +331,7 @@ func (d *disaster) compare(revision int64) (uint32, error) {
 	if err != nil {
 		return 0, fmt.Errorf("the lost cluster: %w", err)
 	}
-	for _, m := range d.cluster.Members {
-		if err := m.Start(); err != nil {
-			return 0, err
-		}
-	}
-	if err := d.cluster.AwaitReady(time.Minute); err != nil {
+	if err := d.start(); err != nil {
 		return 0, err
 	}
 	for _, m := range d.cluster.Members {

@@ -60,7 +60,7 @@ func (c *cluster) restore() (*member, error) {
 	}
 	arguments := []string{"snapshot", "restore", c.snapshotFile()}
 	if c.isOurs() {
-		arguments = []string{"backup", "restore", "--backup-url=" + c.backupURL(), "--bump-revision=0"}
+		arguments = []string{"backup", "restore", "--copy", "--backup-url=" + c.backupURL(), "--bump-revision=0"}
 	}
 	output, err := runTool("", c.programs.Utility, append(arguments, m.identity().Flags(c.initialCluster(m))...)...)
 	if err != nil {

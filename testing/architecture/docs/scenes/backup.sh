@@ -10,7 +10,8 @@ stop_it() {
   wait
 }
 
-start_another_cluster() {
+start_from_the_file() {
+  bin/etcdutl-j snapshot restore copy.db --raise-revision --data-dir new.etcd
   bin/etcd-j --data-dir new.etcd "${backup[@]}" 2>new.log &
   until grep -qs 'belongs to another cluster' new.log && curl -fs http://127.0.0.1:2379/health; do sleep 0.2; done
 }

@@ -157,9 +157,9 @@ start_the_survivor() {
   member "$survivor" --replica
   ETCDCTL_ENDPOINTS=$(client "$survivor")
   await_members "$survivor"
-  etcdctl put after takeover
-  took 'from the first command of the takeover to a write'
-  end_audit 'the takeover'
+  etcdctl put after failover
+  took 'from the first command of the failover to a write'
+  end_audit 'the failover'
   bin/etcdutl-j set-aside --data-dir "m$((1 - survivor)).etcd"
   add $((1 - survivor))
   until etcdctl member promote "$(ids $((1 - survivor)))"; do sleep 0.5; done
@@ -178,7 +178,7 @@ bring_the_old_site_back() {
 check_the_returned_member() {
   start_added 3 --replica
   await_members 3
-  [ "$(ETCDCTL_ENDPOINTS=$(client 3) etcdctl get after --print-value-only)" = takeover ]
+  [ "$(ETCDCTL_ENDPOINTS=$(client 3) etcdctl get after --print-value-only)" = failover ]
   kill "$link" "${pids[@]:0:2}" "${pids[3]}"
   wait
   unset ETCDCTL_ENDPOINTS ETCDCTL_CACERT ETCDCTL_USER

@@ -49,7 +49,6 @@ check_the_restore_and_lose_it() {
   unset 'pids[1]'
   await_members 0; recovered hello
   await_log 0 'uploaded a snapshot'
-  if grep 'waiting to begin a new timeline' m0.log; then return 1; fi
   stop_all; set_aside 0
 }
 

@@ -54,7 +54,7 @@ func (r *run) restore() error {
 		return err
 	}
 	// The comparison needs the history, which a bump would compact.
-	out, err := exec.Command(r.Utl, slices.Concat([]string{"backup", "restore", "--bump-revision=0", backupFlag(r.Options.Dir)},
+	out, err := exec.Command(r.Utl, slices.Concat([]string{"backup", "restore", "--copy", "--bump-revision=0", backupFlag(r.Options.Dir)},
 		m.Identity.Flags(restored.Identities()))...).CombinedOutput()
 	if err != nil {
 		return fmt.Errorf("%w: %s", err, out)

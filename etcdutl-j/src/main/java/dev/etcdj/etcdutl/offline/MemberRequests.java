@@ -38,19 +38,13 @@ public final class MemberRequests {
     this.files = new AutoJoinFiles(new RealFileStore(), dataDir);
   }
 
-  /// Recovers the quorum, and keeps the leases.
-  public String recoverQuorum(boolean force) throws IOException, OfflineException, StartException {
-    return recoverQuorum(force, false);
-  }
-
   /// Asks a running member. With `force` it marks a stopped one, which cannot ask its peers.
   ///
   /// @throws OfflineException if the member refuses, or does not answer
-  public String recoverQuorum(boolean force, boolean expiresLeases)
-      throws IOException, OfflineException, StartException {
+  public String recoverQuorum(boolean force) throws IOException, OfflineException, StartException {
     try (LmdbBackend.Hold stopped = force && Files.exists(dir.db()) ? holdIfStopped() : null) {
       if (stopped == null) {
-        return ask(OperatorRequest.RECOVER_QUORUM, force, expiresLeases);
+        return ask(OperatorRequest.RECOVER_QUORUM, force);
       }
       if (MarkerFile.REFETCH.exists(dir)) {
         throw new OfflineException(
@@ -58,7 +52,7 @@ public final class MemberRequests {
       }
       // A replaced member would not start, and would keep the request until its fence is lifted.
       var _ = Fence.open(new RealFileStore(), dir, false);
-      QuorumRecovery.request(new RealFileStore(), dir, 0, expiresLeases);
+      QuorumRecovery.request(new RealFileStore(), dir, 0);
       return "At its next start the member continues as the only voter, and raises the revision. Set the data of all other members aside first.";
     }
   }
@@ -84,15 +78,15 @@ public final class MemberRequests {
     }
     try (LmdbBackend.Hold stopped = holdIfStopped()) {
       return stopped == null
-          ? ask(OperatorRequest.SET_ASIDE, force, false)
+          ? ask(OperatorRequest.SET_ASIDE, force)
           : ("The data is in %s.\nRenaming it back would take the revision back. To return to it, also run `etcdutl-j recover-quorum --force`: see \"Set data aside\" in \"What to do when\".")
               .formatted(files.setAside());
     }
   }
 
-  private String ask(OperatorRequest request, boolean force, boolean expiresLeases)
+  private String ask(OperatorRequest request, boolean force)
       throws IOException, OfflineException, StartException {
-    files.request(request, force, expiresLeases);
+    files.request(request, force);
     for (int pauses = 0; pauses < ANSWER_SECONDS * PAUSES_PER_SECOND; pauses++) {
       AutoJoinFiles.Outcome outcome = files.takeAnswer(request);
       if (outcome != null && outcome.done()) {

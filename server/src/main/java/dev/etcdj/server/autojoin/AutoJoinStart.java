@@ -198,7 +198,7 @@ public final class AutoJoinStart {
     }
     restores.give(
         Level.ERROR,
-        "cannot read the backup, so no cluster forms yet",
+        "cannot restore the backup, so no cluster forms yet",
         new Advice(
             Advice.Step.FIX_BACKUP,
             List.of(config.identity().name()),

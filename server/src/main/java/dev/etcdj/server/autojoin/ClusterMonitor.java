@@ -301,7 +301,7 @@ final class ClusterMonitor {
     } else if (wanted == OperatorRequest.SET_ASIDE) {
       actions.restartEmpty();
     } else {
-      actions.recover(survey.highestRevision(), backupRevision, asked.expiresLeases());
+      actions.recover(survey.highestRevision(), backupRevision);
     }
   }
 }

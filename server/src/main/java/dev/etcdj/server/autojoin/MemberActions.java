@@ -150,7 +150,7 @@ final class MemberActions {
   /// Restarts the member as the only voter.
   ///
   /// @param highestKnown the highest revision of any member
-  void recover(long highestKnown, long backupRevision, boolean expiresLeases) {
+  void recover(long highestKnown, long backupRevision) {
     long own = parts.revision().getAsLong();
     String text =
         "The member continues as the only voter with the keys of revision %d, and raises the revision%s."
@@ -159,7 +159,7 @@ final class MemberActions {
     stop(
         "the operator has asked to recover the quorum",
         () -> {
-          files.recoverAtNextStart(highestKnown, expiresLeases);
+          files.recoverAtNextStart(highestKnown);
           answer(OperatorRequest.RECOVER_QUORUM, true, text);
         });
   }

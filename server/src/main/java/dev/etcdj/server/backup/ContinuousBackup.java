@@ -104,8 +104,7 @@ public final class ContinuousBackup implements AutoCloseable {
     }
     BackupSource member = new MemberBackupSource(config, host, files, seams.wallClock());
     ContinuousBackup running = new ContinuousBackup(config, backup, member, memoryBytes, seams);
-    running.checked =
-        running.uploader.obeyTakeOvers(host.fence(), host.state().membership().clusterId());
+    running.checked = running.uploader.obeyTakeOvers(host.fence());
     long storeBytes = host.state().backend().sizeInUseBytes();
     follow(running.uploader, host.log(), storeBytes, host.applyLoop(), member::revision);
     var _ = host.timers().every(BackupUploader.TICK_NANOS, running.uploader::tick);

@@ -1,6 +1,7 @@
 package dev.etcdj.server.backup;
 
 import dev.etcdj.core.consensus.raftnode.RaftView;
+import dev.etcdj.core.membership.Membership;
 import dev.etcdj.core.statemachine.state.LeaseStore;
 import dev.etcdj.proto.etcdserverpb.AlarmType;
 import dev.etcdj.server.backup.ContinuousBackup.Host;
@@ -28,6 +29,17 @@ record MemberBackupSource(ServerConfig config, Host host, ClaimFiles files, Inst
   @Override
   public long revision() {
     return host.state().revision();
+  }
+
+  @Override
+  public long clusterId() {
+    return host.state().membership().clusterId();
+  }
+
+  @Override
+  public boolean knows(long memberId) {
+    Membership members = host.state().membership();
+    return members.member(memberId) != null || members.isRemoved(memberId);
   }
 
   @Override

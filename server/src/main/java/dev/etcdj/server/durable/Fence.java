@@ -39,7 +39,7 @@ public final class Fence {
   public enum Kind {
     /// A member with this cluster's ID has said that the cluster removed this one.
     REMOVED,
-    /// The backup records that a restored cluster has taken over from this one.
+    /// The backup records that another cluster has taken over from this one.
     REPLACED,
     /// The operator has overruled that record.
     LIFTED
@@ -47,7 +47,7 @@ public final class Fence {
 
   /// The contents of the file.
   ///
-  /// @param revision at which the restored cluster began, which names its take-over; 0 for a
+  /// @param revision that of the take-over's record, which it names; 0 for a
   ///     removal
   public record Mark(Kind kind, long revision) {
     public static final Mark REMOVED = new Mark(Kind.REMOVED, 0);
@@ -204,8 +204,8 @@ public final class Fence {
   }
 
   private static String explain(Mark replaced, DataDir dir) {
-    return ("this member's cluster was replaced: `backup restore --take-over` has made another one,"
-            + " which began at revision %d. The data here may have writes that the other one lacks."
+    return ("this member's cluster was replaced: its backup records a take-over by another one,"
+            + " at revision %d. The data here may have writes that the other one lacks."
             + " Run `etcdutl-j set-aside --data-dir %s`, which keeps the data, and let this member"
             + " join the other cluster. If the take-over was a mistake, stop the other cluster and"
             + " run `%s` instead")

@@ -23,7 +23,7 @@ import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Carries out `--expire-leases`: it gives each lease of a recovered store an ID that no client
+/// Lets the leases of a recovered store expire: it gives each one an ID that no client
 /// knows. The holder's next keepalive finds no lease, and the keys stay for one full TTL, which is
 /// as long as the holder may rely on its last renewal.
 ///

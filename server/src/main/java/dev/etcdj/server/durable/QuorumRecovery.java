@@ -34,19 +34,20 @@ import java.nio.ByteBuffer;
 import java.util.List;
 
 /// Carries out `recover-quorum` and `--force-new-cluster` while the member starts. Both write
-/// [MarkerFile#RECOVERING]. [LoneMember] then removes the other members, and the revision is raised
-/// and marked compacted.
+/// [MarkerFile#RECOVERING]. [LoneMember] then removes the other members, the revision is raised and
+/// marked compacted, and the leases expire.
 ///
 /// The committed entries are applied first, so that they keep the revisions that clients were told.
 /// No entry describes the new revision. The log therefore begins anew behind a snapshot record, and
 /// every member that joins gets a copy of the store. Each step may be repeated after a crash.
 public final class QuorumRecovery {
   private static final int MAX_REQUEST_BYTES = 64;
+
+  /// Release 0.6.0 expires the leases only if the request says so.
   private static final String EXPIRE_LEASES = " expire-leases";
+
   private static final KvStore.Options REPLAY =
       new KvStore.Options(1_000, 0, () -> 0, () -> {}, StoreMetrics.NONE, Long.MAX_VALUE, 0);
-
-  private record Request(long revision, boolean expiresLeases) {}
 
   private final ServerConfig config;
   private final Backend backend;
@@ -65,15 +66,13 @@ public final class QuorumRecovery {
   }
 
   /// Makes the next start recover the quorum. The request is durable on return. Its file holds
-  /// `revision` in decimal, followed by ` expire-leases` if the leases are to expire.
+  /// `revision` in decimal, followed by ` expire-leases`.
   ///
   /// @param revision the member continues above this revision and its own
-  /// @param expiresLeases see [InheritedLeases]
   /// @throws StorageException if the disk fails
-  public static void request(FileStore files, DataDir dir, long revision, boolean expiresLeases) {
+  public static void request(FileStore files, DataDir dir, long revision) {
     try {
-      MarkerFile.RECOVERING.write(
-          files, dir, revision + (expiresLeases ? EXPIRE_LEASES : "") + "\n");
+      MarkerFile.RECOVERING.write(files, dir, revision + EXPIRE_LEASES + "\n");
     } catch (IOException e) {
       throw failure(dir, "cannot be written", e);
     }
@@ -113,7 +112,7 @@ public final class QuorumRecovery {
     if (!isRequested()
         && lone.changesMembers()
         && config.features().has(Feature.FORCE_NEW_CLUSTER_BUMP)) {
-      request(files, dir, 0, false);
+      request(files, dir, 0);
     }
     // Without a new revision the log stays, and a member that joins would be sent this entry.
     if (!isRequested()
@@ -140,14 +139,11 @@ public final class QuorumRecovery {
 
   private WalRecovery raiseRevision(WalRecovery log, long applied) {
     long revision = apply(log, applied);
-    Request asked = readRequest();
+    long asked = readRequest();
     LeaseCheckpoints.removeAll(backend);
-    if (asked.expiresLeases()) {
-      InheritedLeases.expire(backend, this::commit);
-      commit();
-    }
-    RestoredDataDir.bumpTo(
-        revision, revisions.above(Math.max(revision, asked.revision())), backend);
+    InheritedLeases.expire(backend, this::commit);
+    commit();
+    RestoredDataDir.bumpTo(revision, revisions.above(Math.max(revision, asked)), backend);
     commit();
     WalSnapshot begin = log.snapshot();
     if (!log.entries().isEmpty()) {
@@ -234,13 +230,12 @@ public final class QuorumRecovery {
     return MarkerFile.RECOVERING.exists(files, dir);
   }
 
-  private Request readRequest() {
+  private long readRequest() {
     try (StoredFile file = files.open(MarkerFile.RECOVERING.path(dir), FileStore.Access.READ)) {
       ByteBuffer bytes = ByteBuffer.allocate(MAX_REQUEST_BYTES);
       var _ = file.read(bytes, 0);
       String text = US_ASCII.decode(bytes.flip()).toString().strip();
-      return new Request(
-          Long.parseLong(text.replace(EXPIRE_LEASES, "")), text.endsWith(EXPIRE_LEASES));
+      return Long.parseLong(text.replace(EXPIRE_LEASES, ""));
     } catch (IOException | NumberFormatException e) {
       throw failure(dir, "cannot be read", e);
     }

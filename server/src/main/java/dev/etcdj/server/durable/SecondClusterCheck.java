@@ -52,10 +52,10 @@ public final class SecondClusterCheck {
     }
   }
 
-  /// For a member that would bootstrap with others, although its backup tells of a restore.
-  public static StartException besideRestore() {
+  /// For a member that would bootstrap, although its backup has writes.
+  public static StartException besideBackup() {
     return new StartException(
-        "this member would form a second cluster: a member was restored from its backup. %s. For a new, empty cluster, use another --backup-url"
+        "this member would form a second cluster: it has no data, but its backup has writes. Check --data-dir and its mount. If all members have lost their data, run `etcdutl-j backup restore --take-over` for one. %s. For a new, empty cluster, use another --backup-url"
             .formatted(REMEDY));
   }
 

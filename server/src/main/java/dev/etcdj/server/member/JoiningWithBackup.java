@@ -1,8 +1,8 @@
 package dev.etcdj.server.member;
 
+import dev.etcdj.mvcc.backend.ZstdLibrary;
 import dev.etcdj.server.backup.archive.Backup;
 import dev.etcdj.server.backup.archive.BackupRevisions;
-import dev.etcdj.server.config.BackupConfig;
 import dev.etcdj.server.config.ServerConfig;
 import dev.etcdj.server.durable.InitialCluster;
 import dev.etcdj.server.durable.MemberStorage;
@@ -12,18 +12,20 @@ import dev.etcdj.server.durable.StartException;
 import dev.etcdj.server.member.RunningMember.StorageOpener;
 import java.io.IOException;
 import java.time.InstantSource;
+import java.util.Objects;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Lets the storage ask the backup for its revisions when it bootstraps, or recovers the quorum.
-record JoiningWithBackup(MemberStorage.Joining peers, BackupConfig backup)
+/// Lets the storage ask the backup before it bootstraps, and when it recovers the quorum.
+record JoiningWithBackup(MemberStorage.Joining peers, ServerConfig config)
     implements MemberStorage.Joining {
   private static final Logger LOG = LoggerFactory.getLogger(JoiningWithBackup.class);
-  private static final long CHECK_SECONDS = 5;
+  private static final long CHECK_SECONDS = 30;
 
   static StorageOpener around(StorageOpener storage) {
     return (config, options, logBytes, peers) ->
@@ -31,12 +33,12 @@ record JoiningWithBackup(MemberStorage.Joining peers, BackupConfig backup)
             config,
             options,
             logBytes,
-            config.backup().enabled() ? new JoiningWithBackup(peers, config.backup()) : peers);
+            config.backup().enabled() ? new JoiningWithBackup(peers, config) : peers);
   }
 
   @Override
-  public InitialCluster join(ServerConfig config) throws StartException {
-    return peers.join(config);
+  public InitialCluster join(ServerConfig joining) throws StartException {
+    return peers.join(joining);
   }
 
   @Override
@@ -47,32 +49,50 @@ record JoiningWithBackup(MemberStorage.Joining peers, BackupConfig backup)
   @Override
   public void requireNew(InitialCluster cluster) throws StartException {
     peers.requireNew(cluster);
-    if (cluster.members().size() > 1 && wasRestored()) {
-      throw SecondClusterCheck.besideRestore();
+    try {
+      requireEmptyBackup();
+    } catch (StartException refusal) {
+      // The backup may be that of this very cluster, which a majority has begun without the member.
+      if (cluster.members().stream()
+          .filter(member -> member.id() != cluster.self())
+          .noneMatch(member -> running().term(member, cluster.clusterId()).isPresent())) {
+        throw refusal;
+      }
     }
   }
 
-  /// The restored member may not run yet. A store that fails or hangs must not stop a new cluster.
-  private boolean wasRestored() {
+  /// A backup that cannot be read may have writes.
+  private void requireEmptyBackup() throws StartException {
     FutureTask<Boolean> read =
         new FutureTask<>(
             () -> {
-              try (Backup objects = Backup.open(backup)) {
-                return BackupRevisions.awaitsRecoveredCluster(objects);
+              ZstdLibrary.load(config.storage().dataDir());
+              try (Backup objects = Backup.open(config.backup())) {
+                return BackupRevisions.hasWrites(objects);
               }
             });
     Thread.ofPlatform().daemon().name("backup-bootstrap-check").start(read);
     try {
-      return read.get(CHECK_SECONDS, TimeUnit.SECONDS);
-    } catch (ExecutionException | TimeoutException e) {
-      LOG.atWarn().addKeyValue("error", e.toString()).log("cannot read the backup's revisions");
-      return false;
+      if (read.get(CHECK_SECONDS, TimeUnit.SECONDS)) {
+        throw SecondClusterCheck.besideBackup();
+      }
+    } catch (ExecutionException e) {
+      throw unreadable(Objects.requireNonNull(e.getCause()).getMessage(), e);
+    } catch (TimeoutException e) {
+      throw unreadable("no response within " + CHECK_SECONDS + " s", e);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      return false;
+      throw unreadable("the start was interrupted", e);
     } finally {
       read.cancel(true);
     }
+  }
+
+  private static StartException unreadable(@Nullable String reason, Exception cause) {
+    return new StartException(
+        "this member has no data, and cannot read whether its backup has any: %s; correct that, and start it again"
+            .formatted(reason),
+        cause);
   }
 
   @Override
@@ -83,7 +103,7 @@ record JoiningWithBackup(MemberStorage.Joining peers, BackupConfig backup)
   @Override
   public MemberStorage.Revisions revisions() {
     return known -> {
-      try (Backup objects = Backup.open(backup)) {
+      try (Backup objects = Backup.open(config.backup())) {
         // A share that is not mounted must not pass for an empty backup.
         objects.expectObjects();
         return BackupRevisions.raise(objects, known, InstantSource.system());

@@ -72,6 +72,16 @@ class BackupCloseTest {
     }
 
     @Override
+    public long clusterId() {
+      return 1;
+    }
+
+    @Override
+    public boolean knows(long memberId) {
+      return memberId == 1;
+    }
+
+    @Override
     public long revision() {
       return 1;
     }

@@ -142,7 +142,7 @@ class QuorumRecoveryTest {
     boolean failed = true;
     for (int sync = 0; failed; sync++) {
       createLog(false);
-      QuorumRecovery.request(files, DIR, FLOOR, false);
+      QuorumRecovery.request(files, DIR, FLOOR);
       files.failSync(sync);
       try {
         var _ = open(_ -> {});
@@ -162,24 +162,27 @@ class QuorumRecoveryTest {
   void entriesThatFillBothMemtablesAreCommitted() throws Exception {
     createLog(false);
     backend = new MemoryBackend(OPTIONS.withCadence(1, 1));
-    QuorumRecovery.request(files, DIR, FLOOR, false);
+    QuorumRecovery.request(files, DIR, FLOOR);
     var _ = assertRecovered(assertTimeoutPreemptively(Duration.ofSeconds(30), () -> open(_ -> {})));
   }
 
   @Test
-  void theLeasesExpireOnlyIfTheMarkSaysSo() throws Exception {
-    for (boolean expiresLeases : new boolean[] {false, true}) {
+  void theLeasesExpireAfterARequestAndWithTheFlag() throws Exception {
+    for (boolean isRequested : new boolean[] {false, true}) {
       var grant = LeaseGrantRequest.newBuilder().setID(7).setTTL(30);
       createLog(false, InternalRaftRequest.newBuilder().setLeaseGrant(grant).build());
-      QuorumRecovery.request(files, DIR, FLOOR, expiresLeases);
-      assertEquals(FLOOR + RecoveryRevision.BUMP, assertRecovered(open(_ -> {})));
+      if (isRequested) {
+        // As release 0.6.0 writes it without `--expire-leases`.
+        MarkerFile.RECOVERING.write(files, DIR, FLOOR + "\n");
+      }
+      var _ = assertRecovered(open(isRequested ? _ -> {} : QuorumRecoveryTest::forced));
       crash();
       LeaseStore leases = new LeaseStore(2);
       try (ReadView view = backend.read()) {
         leases.load(view);
       }
       assertEquals(1, leases.count());
-      assertEquals(!expiresLeases, leases.exists(7));
+      assertFalse(leases.exists(7));
     }
   }
 

@@ -182,7 +182,7 @@ class AutoJoinTest {
     assertTrue(RecoveryRevision.isLater(put("m1"), revision));
     var list = LeaseLeasesRequest.getDefaultInstance();
     var leases = call("m0", c -> LeaseGrpc.newBlockingStub(c).leaseLeases(list)).getLeasesList();
-    assertNotEquals(grant.getID(), leases.getFirst().getID(), "the request had --expire-leases");
+    assertNotEquals(grant.getID(), leases.getFirst().getID());
   }
 
   @Test
@@ -428,7 +428,7 @@ class AutoJoinTest {
 
   private void requestRecovery(String name) throws StartException {
     new AutoJoinFiles(new RealFileStore(), folder.resolve(name))
-        .request(OperatorRequest.RECOVER_QUORUM, false, true);
+        .request(OperatorRequest.RECOVER_QUORUM, false);
   }
 
   private void loseVolume(String name) throws Exception {

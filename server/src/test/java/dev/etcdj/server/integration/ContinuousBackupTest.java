@@ -25,14 +25,14 @@ import dev.etcdj.server.backup.archive.Backup;
 import dev.etcdj.server.backup.archive.BackupEntry;
 import dev.etcdj.server.backup.archive.BackupPoint;
 import dev.etcdj.server.backup.archive.BackupRestore;
+import dev.etcdj.server.backup.archive.BackupRevisions;
 import dev.etcdj.server.backup.archive.LogHeader;
 import dev.etcdj.server.backup.archive.RestoreTarget;
 import dev.etcdj.server.backup.archive.SnapshotManifest;
 import dev.etcdj.server.backup.archive.StateHash;
-import dev.etcdj.server.backup.archive.TimelineClaim;
 import dev.etcdj.server.backup.store.DirectoryStore;
 import dev.etcdj.server.config.ServerConfig;
-import dev.etcdj.server.durable.DataDir;
+import dev.etcdj.server.durable.StartException;
 import dev.etcdj.server.embed.EtcdServer;
 import io.grpc.ManagedChannel;
 import io.grpc.StatusRuntimeException;
@@ -42,6 +42,7 @@ import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -76,7 +77,6 @@ class ContinuousBackupTest {
     assertEquals(9, newest.revision());
 
     new BackupRestore(backup, RestoreTarget.at(newest)).intoDataDir(config("second"), _ -> 0);
-    assertEquals(TimelineClaim.successor(claim("first").timelineId()), claim("second"));
     try (Client second = start("second", url)) {
       assertEquals(hash, second.hash());
       assertEquals("v5", second.valueAt(5));
@@ -206,12 +206,41 @@ class ContinuousBackupTest {
   }
 
   @Test
-  void aMemberServesAlthoughTheBackupCannotBeWritten() throws Exception {
-    Path file = Files.writeString(folder.resolve("file"), "");
-    try (Client member = start("member", file.resolve("backup"))) {
+  void onlyAMemberWithDataServesWhileItsBackupFails() throws Exception {
+    var _ = stoppedMembersBackup();
+    Path broken = Files.writeString(folder.resolve("file"), "").resolve("backup");
+    try (Client member = start("member", broken)) {
       member.kv().put(PutRequest.newBuilder().setKey(KEY).setValue(KEY).build());
-      assertEquals("k", member.valueAt(2));
+      assertEquals("k", member.valueAt(3));
       assertFalse(member.server.failure().isDone());
+    }
+    assertRefusesToStart("cannot read whether its backup has any", broken);
+    assertRefusesToStart("its backup has writes", folder.resolve("backup"));
+  }
+
+  private void assertRefusesToStart(String reason, Path url) {
+    String text = assertThrows(StartException.class, () -> start("empty", url)).getMessage();
+    assertTrue(text.contains(reason), text);
+  }
+
+  @Test
+  void aFoundingMemberMayStartAfterTheOthersHaveWrittenTheBackup() throws Exception {
+    Path url = folder.resolve("backup");
+    Consumer<ServerConfig.Builder> backedUp = all -> all.backup(at -> at.url(url.toString()));
+    try (DiskCluster cluster = new DiskCluster(folder, 3);
+        Backup backup = new Backup(new DirectoryStore(url), null)) {
+      cluster.begin(0, backedUp);
+      cluster.begin(1, backedUp);
+      cluster.awaitReady();
+      ManagedChannel channel = cluster.channel(0);
+      var _ = DiskCluster.put(channel, "k");
+      channel.shutdownNow();
+      while (!BackupRevisions.hasWrites(backup)) {
+        Thread.sleep(20);
+      }
+      cluster.begin(2, backedUp);
+      cluster.awaitReady();
+      assertEquals(cluster.server(0).clusterId(), cluster.server(2).clusterId());
     }
   }
 
@@ -221,10 +250,6 @@ class ContinuousBackupTest {
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
-  }
-
-  private TimelineClaim claim(String dataDir) throws IOException {
-    return TimelineClaim.read(new DataDir(folder.resolve(dataDir)));
   }
 
   private ServerConfig config(String dataDir) throws Exception {

@@ -45,7 +45,7 @@ class FencedMemberTest {
       TestMember.await(() -> Files.exists(url.resolve("snapshots")));
       cluster.close();
       new BackupRestore(backup, RestoreTarget.at(backup.newest().orElseThrow()))
-          .fencing(true)
+          .takingOver()
           .intoDataDir(
               ServerConfig.builder().storage(all -> all.dataDir(folder.resolve("new"))).build(),
               _ -> RecoveryRevision.BUMP);

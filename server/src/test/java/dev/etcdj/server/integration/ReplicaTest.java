@@ -265,7 +265,7 @@ class ReplicaTest {
             .orElseThrow()
             .getPeerURLs(0);
     members.memberRemove(MemberRemoveRequest.newBuilder().setID(former).build());
-    QuorumRecovery.request(new RealFileStore(), new DataDir(folder.resolve("m1")), 0, false);
+    QuorumRecovery.request(new RealFileStore(), new DataDir(folder.resolve("m1")), 0);
     cluster.restart(1);
 
     // A member's ID depends on the second of its addition.

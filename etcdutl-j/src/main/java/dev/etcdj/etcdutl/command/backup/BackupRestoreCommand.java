@@ -4,7 +4,6 @@ import com.google.gson.JsonObject;
 import dev.etcdj.etcdctl.console.Failure;
 import dev.etcdj.etcdctl.flags.Arguments;
 import dev.etcdj.etcdctl.flags.Flag;
-import dev.etcdj.etcdctl.text.SafeText;
 import dev.etcdj.etcdutl.command.CommandContext;
 import dev.etcdj.etcdutl.command.ExpireLeasesFlag;
 import dev.etcdj.etcdutl.command.NewMemberFlags;
@@ -12,15 +11,12 @@ import dev.etcdj.etcdutl.command.OfflineCommand;
 import dev.etcdj.server.backup.archive.Backup;
 import dev.etcdj.server.backup.archive.BackupPoint;
 import dev.etcdj.server.backup.archive.BackupRestore;
-import dev.etcdj.server.backup.archive.BackupRevisions;
-import dev.etcdj.server.backup.archive.LaterAuthChanges;
 import dev.etcdj.server.backup.archive.RestorePlan.Restored;
 import dev.etcdj.server.backup.archive.RestoreRevision;
 import dev.etcdj.server.backup.archive.RestoreTarget;
 import dev.etcdj.server.config.ConfigException;
 import dev.etcdj.server.config.ServerConfig;
 import dev.etcdj.server.durable.InitialCluster;
-import dev.etcdj.server.durable.RecoveryRevision;
 import dev.etcdj.server.durable.StartException;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -35,19 +31,25 @@ public final class BackupRestoreCommand {
   public static final OfflineCommand COMMAND =
       OfflineCommand.of(
               "backup restore",
-              "--backup-url {url} (--data-dir {dir} | --snapshot-file {file}) [flags]",
+              "--backup-url {url} (--data-dir {dir} (--take-over | --copy) | --snapshot-file {file}) [flags]",
               "Restores a state of a backup to a snapshot file, or to a data directory with a raised revision",
               (line, context) -> new BackupRestoreCommand(line).run(context))
           .with(BackupLocation.FLAGS)
           .with(NewMemberFlags.FLAGS)
           .with(ExpireLeasesFlag.FLAG)
           .with(
+              Flag.bool(
+                  "copy",
+                  "Make a second cluster, as for a drill; it never writes to this backup, and the original goes on"),
+              Flag.bool(
+                  "restore-users",
+                  "Take users, roles and passwords back too (default: keep the backup's newest)"),
               Flag.unsigned("revision", 0, "Revision to restore (default, or 0: the newest state)"),
               Flag.text(
                   "snapshot-file", "", "Path of a new snapshot file, which etcd's tools can read"),
               Flag.bool(
                   "take-over",
-                  "Record in the backup that this cluster replaces the old one, whose members then exit; not for a drill"),
+                  "Replace the cluster that has written the backup; its members exit, and stay out"),
               Flag.text(
                   "time",
                   "",
@@ -68,6 +70,8 @@ public final class BackupRestoreCommand {
   private final boolean hasBump;
   private final boolean expiresLeases;
   private final boolean takeOver;
+  private final boolean isCopy;
+  private final boolean restoresUsers;
 
   private BackupRestoreCommand(Arguments line) {
     location = BackupLocation.withoutArguments(line);
@@ -79,6 +83,8 @@ public final class BackupRestoreCommand {
     hasBump = line.has("bump-revision");
     expiresLeases = ExpireLeasesFlag.isSet(line);
     takeOver = line.is("take-over");
+    isCopy = line.is("copy");
+    restoresUsers = line.is("restore-users");
     timeline = line.number("timeline");
   }
 
@@ -93,6 +99,10 @@ public final class BackupRestoreCommand {
     Failure.require(!toFile || bump == 0, "--bump-revision needs --data-dir");
     Failure.require(
         !takeOver || !(toFile || hasBump), "--take-over needs --data-dir, and no --bump-revision");
+    Failure.require(
+        toFile || takeOver != isCopy,
+        "give either --take-over, which replaces the cluster of this backup and stops it, or --copy,"
+            + " which leaves that cluster and its backup alone");
     boolean isAlone = toFile || member.config().cluster().initialMembers().size() == 1;
     Failure.require(
         isAlone || time == null || !TimeFlag.isRelative(time),
@@ -100,60 +110,51 @@ public final class BackupRestoreCommand {
             + " of `date -d '10 minutes ago'`");
     RestoreTarget asked = askedTarget();
     try (Backup backup = location.open()) {
-      RestoreTarget ofPeers =
-          asked != null || toFile || hasBump
-              ? null
-              : RestoreRevision.ofMajority(backup, InitialCluster.of(member.config()));
-      if (ofPeers != null) {
-        context.err.print(
-            "Most members of --initial-cluster are restored already. This one gets the same state, and the later writes from them.\n");
+      if (takeOver) {
+        Failure.require(
+            RestoreRevision.mayReserve(
+                ServerConfig.builder().backup(at -> at.url(location.url())).build().backup()),
+            "run --take-over as the owner of the backup directory, or the members cannot read its record");
       }
-      RestoreTarget target =
-          asked != null ? asked : ofPeers != null ? ofPeers : location.newest(backup);
-      long highest = BackupRevisions.highest(backup);
-      // A restore that keeps its revision is a copy, which does not replace the cluster.
-      boolean isCopy = hasBump && bump == 0;
+      RestoreTarget target = asked != null ? asked : location.newest(backup);
+      if (takeOver && asked == null) {
+        RestoreRevision.requireNoOtherMajority(backup, InitialCluster.of(member.config()), target);
+      }
+      boolean raises = hasDataDir && (!hasBump || bump > 0);
       BackupRestore restore =
           new BackupRestore(backup, target)
-              .takingOver(!isCopy)
-              .expiringLeases(expiresLeases)
+              .restoringUsers(restoresUsers)
+              .expiringLeases(expiresLeases || raises)
               .onProgress(new ProgressLines(context.err));
-      if (toFile || hasBump) {
-        Restored restored =
-            snapshotFile != null
-                ? restore.intoSnapshotFile(snapshotFile)
-                : restore.intoDataDir(member.config(), _ -> bump);
-        long newRevision = restored.point().revision() + bump;
-        report(context, json, restored, newRevision);
-        warnOfUsers(context, backup, restored);
-        warnOfReuse(context, restored.point().revision(), newRevision, highest);
-      } else {
-        InitialCluster cluster = InitialCluster.of(member.config());
-        boolean reserves =
-            RestoreRevision.mayReserve(
-                ServerConfig.builder().backup(at -> at.url(location.url())).build().backup());
-        Failure.require(
-            reserves || !takeOver,
-            "run --take-over as the owner of the backup directory, or the members cannot read its record");
-        AtomicLong raised = new AtomicLong();
-        Restored restored =
-            restore
-                .withUniqueToken()
-                .fencing(takeOver)
-                .intoDataDir(
-                    member.config(),
-                    point -> {
-                      long nowMillis = InstantSource.system().millis();
-                      raised.set(
-                          RestoreRevision.choose(backup, cluster, point, nowMillis, reserves));
-                      return raised.get() - point.revision();
-                    });
-        report(context, json, restored, raised.get());
-        warnOfUsers(context, backup, restored);
+      if (snapshotFile != null) {
+        report(context, json, restore.intoSnapshotFile(snapshotFile), 0);
+        return;
       }
+      InitialCluster cluster = InitialCluster.of(member.config());
+      AtomicLong added = new AtomicLong(bump);
+      Restored restored =
+          (takeOver ? restore.takingOver() : restore.asCopy())
+              .withUniqueToken()
+              .intoDataDir(
+                  member.config(),
+                  point -> {
+                    if (!hasBump) {
+                      added.set(newRevision(backup, cluster, point) - point.revision());
+                    }
+                    return added.get();
+                  });
+      report(context, json, restored, added.get());
     } catch (StartException e) {
       throw NewMemberFlags.refused(e);
     }
+  }
+
+  private long newRevision(Backup backup, InitialCluster cluster, BackupPoint point)
+      throws IOException {
+    long nowMillis = InstantSource.system().millis();
+    return takeOver
+        ? RestoreRevision.ofTakeOver(backup, cluster, point, nowMillis)
+        : RestoreRevision.ofCopy(backup, cluster, point, nowMillis);
   }
 
   /// Returns null for the newest state.
@@ -167,68 +168,27 @@ public final class BackupRestoreCommand {
     return new RestoreTarget(RestoreTarget.Unit.TIME_MILLIS, at.toEpochMilli(), timeline);
   }
 
-  /// @param newRevision at which a cluster begins on the result
-  private void report(CommandContext context, boolean json, Restored restored, long newRevision) {
-    long restoredRevision = restored.point().revision();
+  /// @param added how much the revision has grown
+  private void report(CommandContext context, boolean json, Restored restored, long added) {
+    long newRevision = restored.point().revision() + added;
     if (json) {
       JsonObject result = RestoreOutput.json(restored);
       result.addProperty("newRevision", newRevision);
       context.out.print(result + "\n");
-    } else {
-      context.out.print(RestoreOutput.describe(restored));
-      if (newRevision > restoredRevision) {
-        context.out.print("The revision is raised to " + newRevision + ", and marked compacted.\n");
-        context.out.print(
-            takeOver
-                ? "The take-over is recorded. Members of the old cluster exit when they read it in the backup, and stay out.\n"
-                : "Started with this --backup-url, the member takes the backup over within seconds, unless the old cluster still runs.\n"
-                    + "Without --take-over, nothing keeps the old cluster from serving if it returns.\n");
-      }
-    }
-  }
-
-  /// The restore is complete by now, so a failure here is only a warning.
-  private static void warnOfUsers(CommandContext context, Backup backup, Restored restored) {
-    BackupPoint beyond = restored.beyond();
-    if (beyond == null) {
       return;
     }
-    context.out.flush();
-    try {
-      LaterAuthChanges later =
-          LaterAuthChanges.after(backup, restored.point(), new ProgressLines(context.err));
-      if (!later.commands().isEmpty()) {
-        context.err.print(
-            "Warning: this state lacks these later requests to change users and roles:\n");
-        later.commands().forEach(command -> context.err.print("  " + SafeText.of(command) + "\n"));
-      }
-      if (later.commands().contains(LaterAuthChanges.ENABLE)) {
-        context.err.print(
-            "Warning: authentication may be off in this state. Run `etcdctl-j auth status` before clients can connect.\n");
-      }
-      if (!later.isComplete() || beyond.timeline() != restored.point().timeline()) {
-        context.err.print(
-            "Warning: not all later changes to users and roles are known. Check them after the start.\n");
-      }
-    } catch (IOException e) {
-      context.err.print(
-          "Warning: cannot read the later changes to users and roles: " + e.getMessage() + "\n");
+    context.out.print(RestoreOutput.describe(restored));
+    if (restored.beyond() != null && !restoresUsers) {
+      context.out.print("Users, roles and passwords are the backup's newest.\n");
     }
-  }
-
-  /// @param highest the highest revision that the backup knows of
-  private void warnOfReuse(
-      CommandContext context, long restoredRevision, long newRevision, long highest) {
-    if (newRevision <= highest) {
-      context.err.print(
-          "Warning: clients may have seen revision %s or later, which a cluster on this state uses again; %s\n"
-              .formatted(
-                  highest,
-                  snapshotFile == null
-                      ? "without --bump-revision it would not"
-                      : "give `snapshot restore` --mark-compacted --bump-revision "
-                          + (RecoveryRevision.above(highest, InstantSource.system().millis())
-                              - restoredRevision)));
+    if (added > 0) {
+      context.out.print("The revision is raised to " + newRevision + ", and marked compacted.\n");
+    }
+    if (hasDataDir) {
+      context.out.print(
+          takeOver
+              ? "The take-over is recorded. Members of the old cluster exit when they read it in the backup, and stay out.\n"
+              : "This is a copy. To back it up, give it a --backup-url of its own.\n");
     }
   }
 }

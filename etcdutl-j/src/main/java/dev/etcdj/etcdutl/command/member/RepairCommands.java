@@ -93,9 +93,7 @@ public final class RepairCommands {
     context.out.print(
         line.is("dry-run")
             ? describe(SurvivorData.read(dir))
-            : new MemberRequests(dir.root())
-                    .recoverQuorum(line.is("force"), ExpireLeasesFlag.isSet(line))
-                + "\n");
+            : new MemberRequests(dir.root()).recoverQuorum(line.is("force")) + "\n");
   }
 
   private static String describe(SurvivorData data) {

@@ -39,7 +39,7 @@ public final class SnapshotRestoreCommand {
                   "Ignore snapshot integrity hash value (required if copied from data directory)"),
               Flag.bool(
                   "raise-revision",
-                  "Raise the revision as every recovery does, and use a new cluster ID; for a cluster of one, which the others join"));
+                  "Raise the revision and expire the leases as every recovery does, and use a new cluster ID; for a cluster of one, which the others join"));
 
   private SnapshotRestoreCommand() {}
 
@@ -61,7 +61,7 @@ public final class SnapshotRestoreCommand {
         config = member.config("-" + raised);
       }
       new Restore(config, backup, bump)
-          .expiringLeases(ExpireLeasesFlag.isSet(line))
+          .expiringLeases(raisesRevision || ExpireLeasesFlag.isSet(line))
           .onProgress(progress())
           .run(!line.is("skip-hash-check"));
     } catch (StartException e) {

@@ -75,17 +75,7 @@ class BackupRestoreCommandTest {
     assertEquals(hash + ", 7, 3\n", run(0, List.of("hashkv", file.toString())));
     String dataDir = folder.resolve("member").toString();
     run(0, List.of("snapshot", "restore", file.toString(), "--data-dir", dataDir));
-    assertHas("holds a member", backup(1, "restore", "--data-dir", dataDir));
-  }
-
-  @Test
-  void aRestoreNamesTheChangesToUsersThatItDrops() throws IOException {
-    assertHas("users and roles:\n  user add ann\n", restore(0, "--revision=1"));
-    Files.delete(file);
-    assertFalse(restore(0, "--revision=2").contains("users and roles"));
-    Files.delete(file);
-    Files.delete(backup.resolve(REVISION_5));
-    assertHas("not all later changes to users", restore(0, "--revision=2"));
+    assertHas("holds a member", backup(1, "restore", "--copy", "--data-dir", dataDir));
   }
 
   @Test
@@ -106,7 +96,6 @@ class BackupRestoreCommandTest {
     String text = restore(0, "--revision", "4");
     assertTrue(text.matches("(?s).*That state is [0-9hms]+ (old|ahead).*"), text);
     assertHas("Beyond it, the backup's log goes on to revision 7 ", text);
-    assertHas("--mark-compacted --bump-revision ", text);
     Files.delete(file);
     assertHas(",\"beyond\":null,\"newRevision\":7}", restore(0, "-w", "json"));
   }
@@ -123,12 +112,9 @@ class BackupRestoreCommandTest {
     assertEquals("8000002000000007, 8000002000000007\n", revisions("first"));
     assertHas("each member another state", restoreDir(128, "second", "--time=10m", two));
 
-    assertHas(
-        "Warning: clients may have seen revision 8000002000000007",
-        restoreDir(0, "exact", "--bump-revision=0"));
+    restoreDir(0, "exact", "--bump-revision=0");
     assertEquals("7, 3\n", revisions("exact"));
     assertEquals(TimelineClaim.Kind.RESTORED, claim("alone"));
-    assertEquals(TimelineClaim.Kind.SUCCESSOR, claim("exact"));
   }
 
   private TimelineClaim.Kind claim(String name) throws IOException {
@@ -145,13 +131,6 @@ class BackupRestoreCommandTest {
     long second = restoreOneOfTwo("b", "b2");
     assertEquals(second, restoreOneOfTwo("a", "a2"));
     assertTrue(RecoveryRevision.isLater(second, first) && second < RecoveryRevision.LIMIT);
-  }
-
-  @Test
-  void severalMembersGetOneRevisionFromABackupThatTakesNoWrites() throws IOException {
-    Files.createFile(backup.resolve("restores"));
-    assertEquals(2_000_000_000L, restoreOneOfTwo("a", "a"));
-    assertEquals(2_000_000_000L, restoreOneOfTwo("b", "b"));
   }
 
   @Test
@@ -178,7 +157,7 @@ class BackupRestoreCommandTest {
                     .settings(all -> all.backup(at -> at.url(backup.toString())))
                     .startCluster(2)
                     .close());
-    assertHas("a member was restored from its backup", refusal.getMessage());
+    assertHas("its backup has writes", refusal.getMessage());
   }
 
   private long restoreOneOfTwo(String name, String dir) {
@@ -189,7 +168,7 @@ class BackupRestoreCommandTest {
             "--name=" + name,
             "--initial-cluster=a=http://a:1,b=http://b:1",
             "--initial-advertise-peer-urls=http://" + name + ":1");
-    assertFalse(text.contains("clients may have seen"), text);
+    assertHas("The take-over is recorded", text);
     return compactRevision(dir);
   }
 
@@ -224,7 +203,10 @@ class BackupRestoreCommandTest {
   }
 
   private String restoreDir(int status, String name, String... flags) {
-    Stream<String> command = Stream.of("restore", "--data-dir", folder.resolve(name).toString());
+    boolean isCopy = List.of(flags).contains("--bump-revision=0");
+    Stream<String> command =
+        Stream.of(
+            "restore", isCopy ? "--copy" : "--take-over", "--data-dir=" + folder.resolve(name));
     return backup(status, Stream.concat(command, Stream.of(flags)).toArray(String[]::new));
   }
 
@@ -249,12 +231,14 @@ class BackupRestoreCommandTest {
     Files.delete(backup.resolve(REVISION_5));
     Path dataDir = folder.resolve("member");
     for (String text :
-        List.of(backup(1, "verify"), backup(1, "restore", "--data-dir", dataDir.toString()))) {
+        List.of(
+            backup(1, "verify"),
+            backup(1, "restore", "--copy", "--data-dir", dataDir.toString()))) {
       assertHas("object " + REVISION_5 + " is missing", text);
       assertHas("can be reached is revision 4 ", text);
     }
     assertFalse(Files.exists(dataDir));
-    assertHas("Restored revision 4 ", restore(0, "--revision", "4"));
+    assertHas("Restored revision 4 ", restore(0, "--revision", "4", "--restore-users"));
   }
 
   @Test

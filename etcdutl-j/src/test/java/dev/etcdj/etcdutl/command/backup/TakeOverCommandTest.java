@@ -9,24 +9,17 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import dev.etcdj.core.membership.Member;
 import dev.etcdj.etcdutl.Etcdutl;
 import dev.etcdj.server.backup.archive.Backup;
-import dev.etcdj.server.backup.archive.BackupPoint;
 import dev.etcdj.server.backup.archive.BackupRevisions;
-import dev.etcdj.server.backup.archive.RestoreRevision;
-import dev.etcdj.server.backup.archive.RestoreTarget;
 import dev.etcdj.server.backup.archive.TakeOver;
 import dev.etcdj.server.backup.store.DirectoryStore;
-import dev.etcdj.server.durable.InitialCluster;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
-import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -74,7 +67,9 @@ class TakeOverCommandTest {
     // As their first write would, this takes the backup's highest revision beyond theirs.
     BackupRevisions.reserve(backup, record.revision() + 1);
 
-    String text = restoreOneOfThree("c", "c");
+    String refusal = restore(1, oneOfThree("c", "c"));
+    assertHas("restore every member with --revision=7 --timeline=1", refusal);
+    String text = restoreOneOfThree("c", "c", "--revision=2");
     assertHas("Restored revision 2 ", text);
     assertHas("raised to " + record.revision(), text);
     assertEquals(record, TakeOver.read(backup));
@@ -84,20 +79,19 @@ class TakeOverCommandTest {
   }
 
   @Test
-  void aRestoreFollowsAMajorityOnlyForADay() throws IOException {
-    BackupPoint point = backup.newest().orElseThrow();
-    List<Member> members =
-        LongStream.rangeClosed(1, 3)
-            .mapToObj(id -> new Member(id, "m" + id, List.of(), List.of(), false))
-            .toList();
-    for (int hours : List.of(25, 23)) {
-      long then = point.timeMillis() - Duration.ofHours(hours).toMillis();
-      for (long id = 1; id <= 2; id++) {
-        RestoreRevision.choose(backup, new InitialCluster(id, 9, members), point, then, false);
-      }
-      assertEquals(
-          hours < 24 ? RestoreTarget.at(point) : null,
-          RestoreRevision.ofMajority(backup, new InitialCluster(3, 9, members)));
+  void theMembersOfACopyGetOneRevisionAndWriteNothing() throws IOException {
+    List<Path> before = files();
+    for (String name : List.of("a", "b")) {
+      String[] flags = oneOfThree(name, name);
+      flags[0] = "--copy";
+      assertHas("raised to 2000000000,", restore(0, flags));
+    }
+    assertEquals(before, files());
+  }
+
+  private List<Path> files() throws IOException {
+    try (Stream<Path> all = Files.walk(url)) {
+      return all.sorted().toList();
     }
   }
 
@@ -112,6 +106,10 @@ class TakeOverCommandTest {
   }
 
   private String restoreOneOfThree(String name, String dir, String... more) {
+    return restore(0, oneOfThree(name, dir, more));
+  }
+
+  private String[] oneOfThree(String name, String dir, String... more) {
     Stream<String> flags =
         Stream.of(
             "--take-over",
@@ -119,7 +117,7 @@ class TakeOverCommandTest {
             "--name=" + name,
             "--initial-cluster=a=http://a:1,b=http://b:1,c=http://c:1",
             "--initial-advertise-peer-urls=http://" + name + ":1");
-    return restore(0, Stream.concat(flags, Stream.of(more)).toArray(String[]::new));
+    return Stream.concat(flags, Stream.of(more)).toArray(String[]::new);
   }
 
   @Test
@@ -148,7 +146,9 @@ class TakeOverCommandTest {
     assertHas("needs --data-dir", restore(128, "--take-over", "--snapshot-file=" + dataDir));
     assertHas("no --bump-revision", restore(128, "--take-over", toDir, "--bump-revision=0"));
     restore(1, "--take-over", toDir, "--revision=99");
-    assertHas("Without --take-over", restore(0, toDir));
+    assertHas("give either --take-over", restore(128, toDir));
+    assertHas("give either --take-over", restore(128, "--take-over", "--copy", toDir));
+    assertHas("This is a copy", restore(0, "--copy", toDir));
     assertHas("holds a member", restore(1, "--take-over", toDir));
     assertNull(TakeOver.read(backup));
   }
@@ -195,7 +195,7 @@ class TakeOverCommandTest {
     Files.setAttribute(Files.createDirectory(dataDir), "unix:uid", 12345);
     Path earlier = Files.createDirectory(dataDir.resolve("lost+found"));
     String toDir = "--data-dir=" + dataDir;
-    restore(0, toDir);
+    restore(0, "--copy", toDir);
     assertRootOwnsOnly(earlier);
     run(0, "recover-quorum", "--force", toDir);
     assertRootOwnsOnly(earlier);

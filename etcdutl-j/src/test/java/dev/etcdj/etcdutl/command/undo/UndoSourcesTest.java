@@ -194,7 +194,13 @@ class UndoSourcesTest {
     String url = folder.resolve("backup").toString();
     String source = "--backup-url=" + url;
     List<String> line =
-        List.of("backup", "restore", source, "--data-dir=" + data, "--revision=" + target);
+        List.of(
+            "backup",
+            "restore",
+            "--take-over",
+            source,
+            "--data-dir=" + data,
+            "--revision=" + target);
     PrintStream nowhere = new PrintStream(OutputStream.nullOutputStream(), true, UTF_8);
     assertEquals(0, new Etcdutl(nowhere, nowhere).run(line));
     server =

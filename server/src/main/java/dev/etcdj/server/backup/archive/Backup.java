@@ -27,7 +27,6 @@ import org.jspecify.annotations.Nullable;
 /// parts/<sequence>-<number>  a part of that snapshot
 /// revisions/<revision>       see BackupRevisions
 /// restores/<number>          see RestoreRevision
-/// probes/<sequence>          asks the writer of that log object for the next one
 /// takeovers/<name>           see TakeOver
 /// ```
 public final class Backup implements AutoCloseable {
@@ -37,7 +36,6 @@ public final class Backup implements AutoCloseable {
   static final String LOG = "log";
   static final String SNAPSHOTS = "snapshots";
   static final String PARTS = "parts";
-  private static final String PROBES = "probes";
 
   /// More than the first section of a log object can take.
   private static final int HEADER_BYTES = 256;
@@ -107,7 +105,7 @@ public final class Backup implements AutoCloseable {
       }
       return Optional.empty();
     }
-    List<Long> log = sequences(LOG, snapshot.sequence());
+    List<Long> log = logToItsEnd(snapshot.sequence());
     if (!damage.isEmpty() && (log.isEmpty() || !header(log.getLast()).follows(snapshot))) {
       throw damage.getFirst();
     }
@@ -121,10 +119,7 @@ public final class Backup implements AutoCloseable {
       return Optional.empty();
     }
     try (LogWalk walk = new LogWalk(this, snapshot)) {
-      while (walk.next() != null) {
-        // Only the end matters.
-      }
-      return Optional.of(walk.end());
+      return Optional.of(walk.toEnd());
     }
   }
 
@@ -204,6 +199,17 @@ public final class Backup implements AutoCloseable {
   /// Returns the sequence numbers of the log objects above `after`, ascending.
   public List<Long> logSequences(long after) throws IOException {
     return sequences(LOG, after);
+  }
+
+  /// As [#logSequences], for a restore. The log ends only where the next object does not exist,
+  /// whatever the listing says.
+  List<Long> logToItsEnd(long after) throws IOException {
+    List<Long> log = new ArrayList<>(logSequences(after));
+    long next = (log.isEmpty() ? after : log.getLast()) + 1;
+    while (store().get(name(LOG, next), 1) != null) {
+      log.add(next++);
+    }
+    return log;
   }
 
   private List<Long> sequences(String folder, long after) throws IOException {
@@ -295,15 +301,6 @@ public final class Backup implements AutoCloseable {
     boolean created = store().create(name, object);
     uploadedBytes.add(object.length);
     return created;
-  }
-
-  /// Asks the cluster that wrote the log object `sequence` to show that it still runs.
-  public void askForHeartbeat(long sequence) throws IOException {
-    var _ = store().create(name(PROBES, sequence), new byte[] {'\n'});
-  }
-
-  public boolean isHeartbeatAsked(long sequence) throws IOException {
-    return store().get(name(PROBES, sequence), 1) != null;
   }
 
   /// Refuses a store that ignores `If-None-Match`, in which two writers would overwrite each other.

@@ -1,8 +1,11 @@
 package dev.etcdj.server.backup.archive;
 
+import dev.etcdj.core.statemachine.wire.EntryDecoder;
+import dev.etcdj.proto.etcdserverpb.InternalRaftRequest;
 import dev.etcdj.raft.log.Bytes;
 import dev.etcdj.raft.log.Entry;
 import dev.etcdj.raft.log.EntryType;
+import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
@@ -29,13 +32,38 @@ public record BackupEntry(Entry entry, long revision, long timeMillis) {
   }
 
   static byte[] encode(List<BackupEntry> entries) {
-    ByteBuffer out = ByteBuffer.allocate(entries.stream().mapToInt(BackupEntry::bytes).sum());
-    for (BackupEntry one : entries) {
+    List<BackupEntry> stored = entries.stream().map(BackupEntry::withoutToken).toList();
+    ByteBuffer out = ByteBuffer.allocate(stored.stream().mapToInt(BackupEntry::bytes).sum());
+    for (BackupEntry one : stored) {
       out.putLong(one.entry.term()).putLong(one.revision).putLong(one.timeMillis);
       out.put((byte) one.entry.type().number());
       out.putInt(one.entry.data().length()).put(one.entry.data().unsafeArray());
     }
     return out.array();
+  }
+
+  /// A login's entry has the secret part of its token, with which a reader of the backup could
+  /// write to the cluster. A restore needs no token, because tokens live only in memory.
+  private BackupEntry withoutToken() {
+    byte[] data = entry.data().unsafeArray();
+    try {
+      if (entry.type() != EntryType.NORMAL
+          || EntryDecoder.header(data).requestField()
+              != InternalRaftRequest.AUTHENTICATE_FIELD_NUMBER) {
+        return this;
+      }
+      InternalRaftRequest.Builder login = InternalRaftRequest.parseFrom(data).toBuilder();
+      login.getAuthenticateBuilder().clearSimpleToken().clearPassword();
+      return withData(Bytes.wrap(login.build().toByteArray()));
+    } catch (IOException _) {
+      // No member has made a token from an entry that does not decode.
+      return this;
+    }
+  }
+
+  BackupEntry withData(Bytes data) {
+    return new BackupEntry(
+        new Entry(entry.term(), entry.index(), entry.type(), data), revision, timeMillis);
   }
 
   static List<BackupEntry> decode(String name, byte[] bytes, long firstIndex)

@@ -55,7 +55,8 @@ public final class BackupRestore {
   private boolean isTokenUnique;
   private boolean expiresLeases;
   private boolean takesOver;
-  private boolean fences;
+  private boolean isCopy;
+  private boolean restoresUsers;
 
   /// Decides how much the revision of a restored cluster grows.
   @FunctionalInterface
@@ -81,15 +82,22 @@ public final class BackupRestore {
     return this;
   }
 
-  /// Lets the restored cluster take the backup over within seconds, unless its cluster still runs.
-  public BackupRestore takingOver(boolean value) {
-    takesOver = value;
+  /// Makes the restored cluster the replacement of the backup's: it records a [TakeOver], at which
+  /// the old cluster stops, and lets the leases run out. The restore fails if it cannot.
+  public BackupRestore takingOver() {
+    takesOver = true;
     return this;
   }
 
-  /// Records a [TakeOver], at which the old cluster stops. The restore fails if it cannot.
-  public BackupRestore fencing(boolean value) {
-    fences = value;
+  /// Makes the restored cluster a copy, which never writes to this backup; see [CopyIds].
+  public BackupRestore asCopy() {
+    isCopy = true;
+    return this;
+  }
+
+  /// Takes users and roles back to the target too. Otherwise they are the [NewestUsers].
+  public BackupRestore restoringUsers(boolean value) {
+    restoresUsers = value;
     return this;
   }
 
@@ -99,15 +107,15 @@ public final class BackupRestore {
     return this;
   }
 
-  /// Appends the new revision to the cluster's token. Members whose restores differ then have
-  /// different cluster IDs, and do not meet.
+  /// Appends the new revision and what was restored to the cluster's token. Members whose restores
+  /// differ then have different cluster IDs, and do not meet.
   public BackupRestore withUniqueToken() {
     isTokenUnique = true;
     return this;
   }
 
-  /// Makes the data directory of one member of the new cluster that `config` lists, which may
-  /// continue the backup with a new timeline. It is durable on return.
+  /// Makes the data directory of one member of the new cluster that `config` lists. It is durable
+  /// on return.
   ///
   /// @throws StartException if the directory holds a member
   public Restored intoDataDir(ServerConfig config, Bump bump) throws IOException, StartException {
@@ -123,50 +131,40 @@ public final class BackupRestore {
       long revision;
       try (NewStore store = new NewStore(parts.snap(), parts.root(), StateHash.NONE)) {
         restored = store.restore();
-        store.endReplay();
         long added = bump.after(restored.point());
         revision = restored.point().revision() + added;
+        store.endReplay(restored, takesOver ? revision : Long.MAX_VALUE);
         if (isTokenUnique) {
-          cluster = cluster.withToken(config.cluster().token() + "-" + revision);
+          cluster =
+              cluster.withToken(
+                  "%s-%s-%s-%x-%s"
+                      .formatted(
+                          config.cluster().token(),
+                          revision,
+                          restored.point().index(),
+                          NewestUsers.checksum(store.backend()),
+                          expiresLeases || takesOver));
         }
+        cluster = isCopy ? CopyIds.mark(cluster) : cluster;
         RestoredDataDir.resetCluster(store.backend(), cluster.members(), added);
         store.commit();
       }
       sync(parts.db());
-      // As late as possible, but while a failure still leaves nothing behind.
-      TimelineClaim claim = succeed(revision, cluster.clusterId());
-      if (claim.kind() != TimelineClaim.Kind.NONE) {
-        ClaimFiles.create(parts, claim);
+      if (takesOver) {
+        // As late as possible, but while a failure still leaves nothing behind.
+        ClaimFiles.create(parts, recordTakeOver(revision, cluster.clusterId()));
       }
       made.finish(cluster);
       return restored;
     }
   }
 
-  /// Records the take-over if one was asked for, and returns the restored cluster's first claim.
-  ///
-  /// @param revision at which that cluster begins
-  public TimelineClaim succeed(long revision, long clusterId) throws IOException {
-    if (fences) {
-      recordTakeOver(revision, clusterId);
-    }
-    LogHeader head = backup.newestHeader();
-    if (head == null) {
-      return TimelineClaim.NONE;
-    }
-    TimelineClaim claim = TimelineClaim.restored(head.timelineId());
-    TakeOver latest = TakeOver.read(backup);
-    // After a small `--bump-revision`, that claim would make the cluster look like a replaced one.
-    boolean looksReplaced = latest != null && latest.replaces(List.of(claim), revision);
-    return takesOver && !looksReplaced ? claim : claim.waiting();
-  }
-
-  private void recordTakeOver(long revision, long clusterId) throws IOException {
+  private TimelineClaim recordTakeOver(long revision, long clusterId) throws IOException {
     try {
-      TakeOver.record(backup, revision, clusterId);
+      return TakeOver.record(backup, revision, clusterId);
     } catch (IOException e) {
       throw new IOException(
-          "cannot record the take-over in the backup: %s; allow writes to it, or omit --take-over and keep the old cluster down yourself"
+          "cannot record the take-over in the backup: %s; allow writes to the object store"
               .formatted(e.getMessage()),
           e);
     }
@@ -184,7 +182,7 @@ public final class BackupRestore {
       Restored restored;
       try (NewStore store = new NewStore(work, work, StateHash.NONE)) {
         restored = store.restore();
-        store.endReplay();
+        store.endReplay(restored, Long.MAX_VALUE);
         try (ReadView view = store.backend().read()) {
           StoreSnapshot.copyForRestore(view, BboltWriter.create(made));
         }
@@ -407,9 +405,14 @@ public final class BackupRestore {
     }
 
     /// Ends the replay, and makes the changes that a restore adds to the replayed state.
-    void endReplay() {
+    ///
+    /// @param below see [NewestUsers#keep]
+    void endReplay(Restored restored, long below) throws IOException {
       replay().close();
-      if (expiresLeases) {
+      if (!restoresUsers) {
+        NewestUsers.keep(backup, restored.point(), below, download, backend(), this::commit);
+      }
+      if (expiresLeases || takesOver) {
         InheritedLeases.expire(backend(), this::commit);
       }
     }

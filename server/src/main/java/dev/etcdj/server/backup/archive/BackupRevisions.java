@@ -34,10 +34,9 @@ public final class BackupRevisions {
     return head == null ? highest : Math.max(highest, head.end().revision());
   }
 
-  /// Whether a cluster was restored from the backup, or recovered, and has not continued it yet.
-  public static boolean awaitsRecoveredCluster(Backup backup) throws IOException {
-    LogHeader head = backup.newestHeader();
-    return head != null && RecoveryRevision.isLater(highest(backup), head.end().revision());
+  /// Whether a new, empty cluster would tell clients that keys of the backup are gone.
+  public static boolean hasWrites(Backup backup) throws IOException {
+    return highest(backup) > 1;
   }
 
   /// Returns the revision that a restore of the newest state gives, or 0 unless that state is of a
@@ -66,7 +65,7 @@ public final class BackupRevisions {
   }
 
   /// As [#reserve], but a failure is only logged. The member tries again when it runs.
-  static void tryReserve(Backup backup, long revision) {
+  private static void tryReserve(Backup backup, long revision) {
     try {
       reserve(backup, revision);
     } catch (IOException e) {

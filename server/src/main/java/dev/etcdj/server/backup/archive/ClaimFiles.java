@@ -46,7 +46,7 @@ public final class ClaimFiles {
                 byTimeline.merge(
                     claim.timelineId(),
                     claim,
-                    (first, next) -> next.waiting().equals(first) ? next : first));
+                    (first, next) -> next.stored().equals(first) ? next : first));
     return List.copyOf(byTimeline.values());
   }
 

@@ -13,6 +13,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.Optional;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -31,20 +32,7 @@ public final class FoundingRestore {
   /// What the founder restores.
   ///
   /// @param newRevision above all revisions that clients may have seen
-  public record Plan(RestoreTarget target, long newRevision, TimelineClaim claim) {
-    /// Records the new revision in the backup. Call it after the replay, and before the restored
-    /// member exists.
-    public void reserve(Backup backup) throws IOException {
-      try {
-        BackupRevisions.reserve(backup, newRevision);
-      } catch (IOException e) {
-        throw new IOException(
-            "cannot record the restored cluster's revision in the backup: %s; let the member write to the object store"
-                .formatted(e.getMessage()),
-            e);
-      }
-    }
-  }
+  public record Plan(RestoreTarget target, long newRevision) {}
 
   /// Does nothing if backup is off, or if the object store says that it holds no backup.
   ///
@@ -76,12 +64,10 @@ public final class FoundingRestore {
       try {
         restored =
             new BackupRestore(backup, plan.target())
-                .intoDataDir(
-                    config,
-                    point -> {
-                      plan.reserve(backup);
-                      return plan.newRevision() - point.revision();
-                    });
+                .takingOver()
+                // They are the newest that can be reached.
+                .restoringUsers(true)
+                .intoDataDir(config, point -> plan.newRevision() - point.revision());
       } catch (UnreachableTargetException e) {
         throw withRemedy(e);
       }
@@ -102,18 +88,30 @@ public final class FoundingRestore {
       requireNoWrites(backup, head);
       return Optional.empty();
     }
+    requireNoRecentUpload(head, nowMillis);
     return Optional.of(
         new Plan(
             RestoreTarget.at(newest.get()),
-            RecoveryRevision.above(BackupRevisions.highest(backup), nowMillis),
-            head == null ? TimelineClaim.NONE : TimelineClaim.successor(head.timelineId())));
+            RecoveryRevision.above(BackupRevisions.highest(backup), nowMillis)));
+  }
+
+  /// Only the operator may decide to stop a cluster that uploads. Its URL may be here by mistake.
+  private static void requireNoRecentUpload(@Nullable LogHeader head, long nowMillis)
+      throws IOException {
+    if (head != null
+        && Math.abs(nowMillis - head.end().timeMillis())
+            < TimeUnit.NANOSECONDS.toMillis(head.silenceNanos())) {
+      throw new IOException(
+          "a cluster has just uploaded to the backup; if that goes on for more than 40 s, give this"
+              + " cluster a --backup-url of its own");
+    }
   }
 
   /// Only the operator may decide to give up the writes behind a damaged object.
   private static IOException withRemedy(IOException damage) {
     return new IOException(
         damage.getMessage()
-            + "; to accept an older state, run `etcdutl-j backup restore --revision` into this"
+            + "; to accept an older state, run `etcdutl-j backup restore --take-over --revision` into this"
             + " member's data directory",
         damage);
   }

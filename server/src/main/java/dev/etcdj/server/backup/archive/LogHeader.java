@@ -1,6 +1,7 @@
 package dev.etcdj.server.backup.archive;
 
 import java.nio.ByteBuffer;
+import java.util.concurrent.TimeUnit;
 
 /// The first section of a log object. `docs/formats/backup.md` has the layout. In format 1 the
 /// components behind `fingerprint` are 0.
@@ -27,6 +28,15 @@ public record LogHeader(
     long minSnapshot,
     Times times,
     StateHash hash) {
+  /// An idle cluster writes an empty object this often, which dates its state.
+  public static final long HEARTBEAT_NANOS = TimeUnit.SECONDS.toNanos(30);
+
+  /// After the last entries, an empty object shows up to when their state was the newest.
+  private static final long FIRST_HEARTBEAT_NANOS = TimeUnit.SECONDS.toNanos(5);
+
+  /// A cluster that reaches the store is never this late with its heartbeat.
+  private static final long SILENCE_NANOS = TimeUnit.SECONDS.toNanos(10);
+
   private static final int FORMAT_1_FIELDS = 11;
   private static final int FIELDS = 22;
 
@@ -130,5 +140,15 @@ public record LogHeader(
   /// Returns 0 for format 1.
   static long entriesTag(byte[] bytes) {
     return Backup.fields(bytes, FIELDS).getLong((FORMAT_1_FIELDS + 1) * Long.BYTES);
+  }
+
+  /// How long after this object the next one is due, even without new entries.
+  public long heartbeatNanos() {
+    return hasEntries() || needsSnapshot() ? FIRST_HEARTBEAT_NANOS : HEARTBEAT_NANOS;
+  }
+
+  /// Within this time a cluster that runs, and reaches the store, writes the next object.
+  public long silenceNanos() {
+    return heartbeatNanos() + SILENCE_NANOS;
   }
 }

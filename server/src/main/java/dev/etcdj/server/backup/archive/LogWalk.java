@@ -24,7 +24,7 @@ final class LogWalk implements AutoCloseable {
 
   LogWalk(Backup backup, SnapshotManifest snapshot) throws IOException {
     this.backup = backup;
-    List<Long> log = backup.logSequences(snapshot.sequence());
+    List<Long> log = backup.logToItsEnd(snapshot.sequence());
     this.lastSequence = log.isEmpty() ? 0 : log.getLast();
     this.reads = backup.transfers(PARALLEL_OBJECTS);
     this.nextSequence = snapshot.sequence() + 1;
@@ -48,6 +48,14 @@ final class LogWalk implements AutoCloseable {
         found(e);
       }
     }
+  }
+
+  /// Reads the remaining objects, and returns the state after them.
+  BackupPoint toEnd() throws IOException {
+    while (next() != null) {
+      // Only the end matters.
+    }
+    return end;
   }
 
   private void found(DamagedObjectException problem) {

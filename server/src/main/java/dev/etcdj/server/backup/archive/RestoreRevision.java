@@ -10,18 +10,15 @@ import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /// Chooses the revision for `etcdutl-j backup restore`, by the rule of [RecoveryRevision].
 ///
-/// If several members are restored, each by a command of its own, they must all get the revision
+/// If several members take over, each by a command of its own, they must all get the revision
 /// that the first has chosen. They find it in the backup:
 ///
 /// ```
@@ -29,7 +26,6 @@ import org.slf4j.LoggerFactory;
 /// restores/<number>-<member ID>  this member has taken it, so its next restore is a new one
 /// ```
 public final class RestoreRevision {
-  private static final Logger LOG = LoggerFactory.getLogger(RestoreRevision.class);
   private static final String FOLDER = "restores";
   private static final Pattern LINE =
       Pattern.compile("([0-9]{1,18}) ([0-9a-f]{1,16}) ([0-9]{1,18}) ([0-9]{1,18})\n");
@@ -37,10 +33,6 @@ public final class RestoreRevision {
 
   /// Two are needed, and one more for each other restore that runs at the same time.
   private static final int MAX_ROUNDS = 16;
-
-  /// When the restored cluster has run for this long, a member that was not restored has joined it
-  /// in another way. Its next restore is for a new disaster, and must get the newest state.
-  private static final long OPEN_MILLIS = Duration.ofDays(1).toMillis();
 
   private RestoreRevision() {}
 
@@ -57,49 +49,40 @@ public final class RestoreRevision {
     return !Files.exists(log) || Files.getOwner(log).getName().equals("root");
   }
 
-  /// Call it after the replay, so that a restore that fails records nothing.
-  ///
-  /// @param reserves whether to record the result in [BackupRevisions]
-  public static long choose(
-      Backup backup, InitialCluster cluster, BackupPoint point, long nowMillis, boolean reserves)
-      throws IOException {
+  /// Chooses the revision of a take-over. Call it after the replay, so that a restore that fails
+  /// records nothing.
+  public static long ofTakeOver(
+      Backup backup, InitialCluster cluster, BackupPoint point, long nowMillis) throws IOException {
     long highest = Math.max(point.revision(), BackupRevisions.highest(backup));
-    long revision;
-    try {
-      revision =
-          cluster.members().size() == 1
-              ? RecoveryRevision.above(highest, nowMillis)
-              : agree(backup, cluster, point, highest, nowMillis);
-    } catch (IOException e) {
-      LOG.atWarn()
-          .addKeyValue("error", e.getMessage())
-          .addKeyValue("remedy", "restore one member, and let the others join it")
-          .log("cannot write to the backup, so a second restore would use the same revisions");
-      // This depends neither on a clock nor on the last few uploads.
-      return (highest / RecoveryRevision.BUMP + 2) * RecoveryRevision.BUMP;
-    }
-    if (reserves) {
-      BackupRevisions.tryReserve(backup, revision);
-    }
-    return revision;
+    return cluster.members().size() == 1
+        ? RecoveryRevision.above(highest, nowMillis)
+        : agree(backup, cluster, point, highest, nowMillis);
   }
 
-  /// Returns the state to which a majority of `cluster` was restored, if this member is still to
-  /// follow; else null. Their cluster may run by now, so the newest state may be another.
-  public static @Nullable RestoreTarget ofMajority(Backup backup, InitialCluster cluster) {
-    try {
-      Agreement last = cluster.members().size() == 1 ? null : Agreement.read(backup, cluster);
-      if (last == null || !last.hasMajority) {
-        return null;
-      }
-      // A raised revision tells the time of its restore.
-      long newestMillis = backup.newest().map(BackupPoint::timeMillis).orElse(0L);
-      return RecoveryRevision.above(0, newestMillis - OPEN_MILLIS) > last.revision
-          ? null
-          : last.open;
-    } catch (IOException _) {
-      // `choose` meets the same failure, and reports it.
-      return null;
+  /// Chooses the revision of a copy, and writes nothing. So the revision of several members depends
+  /// neither on a clock nor on the last few uploads.
+  public static long ofCopy(
+      Backup backup, InitialCluster cluster, BackupPoint point, long nowMillis) throws IOException {
+    long highest = Math.max(point.revision(), BackupRevisions.highest(backup));
+    return cluster.members().size() == 1
+        ? RecoveryRevision.above(highest, nowMillis)
+        : (highest / RecoveryRevision.BUMP + 2) * RecoveryRevision.BUMP;
+  }
+
+  /// Refuses to take over with the newest state if a majority of `cluster` was restored to another
+  /// one, and this member is still to follow. If they run, this restore would stop them. If they
+  /// are lost, their state would lack the later writes.
+  public static void requireNoOtherMajority(
+      Backup backup, InitialCluster cluster, RestoreTarget newest) throws IOException {
+    Agreement last = cluster.members().size() == 1 ? null : Agreement.read(backup, cluster);
+    if (last != null && last.hasMajority && last.open != null && !last.open.equals(newest)) {
+      BackupPoint end = backup.newest().orElseThrow();
+      throw new IOException(
+          ("most members of --initial-cluster were restored to an earlier state than the newest. If"
+                  + " they run, do not restore this one: start it empty, with"
+                  + " --initial-cluster-state=existing. If they are lost, restore every member with"
+                  + " --revision=%s --timeline=%s")
+              .formatted(end.revision(), end.timeline()));
     }
   }
 

@@ -20,10 +20,9 @@ public record TimelineClaim(Kind kind, long timelineId) {
     NONE,
     /// It writes the timeline.
     OWNER,
-    /// It was restored from the backup, and may begin the next timeline when this one is silent.
+    /// The form of [#RESTORED] in the file. By itself it allows nothing.
     SUCCESSOR,
-    /// The operator has restored it in place of the timeline's cluster, so it asks that cluster for
-    /// a heartbeat, and waits only for seconds.
+    /// It was restored in place of the timeline's cluster, and begins the next timeline.
     RESTORED
   }
 
@@ -31,17 +30,18 @@ public record TimelineClaim(Kind kind, long timelineId) {
     return new TimelineClaim(Kind.OWNER, timelineId);
   }
 
-  public static TimelineClaim successor(long timelineId) {
-    return new TimelineClaim(Kind.SUCCESSOR, timelineId);
-  }
-
   public static TimelineClaim restored(long timelineId) {
     return new TimelineClaim(Kind.RESTORED, timelineId);
   }
 
-  /// The same claim without the right to the short wait.
-  public TimelineClaim waiting() {
-    return kind == Kind.RESTORED ? successor(timelineId) : this;
+  /// Whether the cluster has written the timeline, or was restored to follow it.
+  public boolean holds() {
+    return kind == Kind.OWNER || kind == Kind.RESTORED;
+  }
+
+  /// The claim as the file has it.
+  TimelineClaim stored() {
+    return kind == Kind.RESTORED ? new TimelineClaim(Kind.SUCCESSOR, timelineId) : this;
   }
 
   /// A file that is absent or damaged claims nothing.
@@ -61,7 +61,7 @@ public record TimelineClaim(Kind kind, long timelineId) {
   /// The file is durable on return. Older releases read it, so only [ClaimFiles] keeps `restored`.
   public void write(DataDir dir) throws IOException {
     new DirectoryStore(dir.snap())
-        .put(FILE, (waiting().line() + "\n").getBytes(StandardCharsets.US_ASCII));
+        .put(FILE, (stored().line() + "\n").getBytes(StandardCharsets.US_ASCII));
   }
 
   String line() {

@@ -3,10 +3,11 @@
 /// Read each topic in this order:
 ///
 /// - the objects: `Envelope`, [LogHeader], [SnapshotManifest], [Backup]
-/// - a restore: [RestorePlan], `TimeCut`, `LogWalk`, [BackupReplay], [BackupRestore]
+/// - a restore: [RestorePlan], `TimeCut`, `LogWalk`, [BackupReplay], `NewestUsers`,
+///   [BackupRestore]
 /// - a restore by auto-join: [FoundingRestore]
 /// - the revision afterwards: [BackupRevisions], [RestoreRevision]
-/// - the cluster that a restore replaces: [TakeOver]
+/// - a replacement or a copy: [TakeOver], [CopyIds]
 /// - checks and expiry: [ChainCheck], [BackupVerification], [BackupRetention]
 /// - the data directory: [TimelineClaim], [ClaimFiles]
 ///

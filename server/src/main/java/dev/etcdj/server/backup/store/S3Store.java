@@ -1,5 +1,6 @@
 package dev.etcdj.server.backup.store;
 
+import com.google.common.base.Strings;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import dev.etcdj.proto.x509.DiallingProvider;
 import dev.etcdj.server.config.BackupConfig;
@@ -19,6 +20,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
+import javax.xml.stream.XMLStreamException;
 import org.jspecify.annotations.Nullable;
 import software.amazon.awssdk.auth.credentials.AwsCredentialsProvider;
 import software.amazon.awssdk.auth.credentials.AwsCredentialsProviderChain;
@@ -38,6 +40,8 @@ import software.amazon.awssdk.regions.providers.SystemSettingsRegionProvider;
 import software.amazon.awssdk.services.s3.S3Client;
 import software.amazon.awssdk.services.s3.S3ClientBuilder;
 import software.amazon.awssdk.services.s3.model.GetObjectRequest;
+import software.amazon.awssdk.services.s3.model.ListObjectsV2Request;
+import software.amazon.awssdk.services.s3.model.ListObjectsV2Response;
 import software.amazon.awssdk.services.s3.model.NoSuchKeyException;
 import software.amazon.awssdk.services.s3.model.PutObjectRequest;
 import software.amazon.awssdk.services.s3.model.S3Exception;
@@ -63,7 +67,8 @@ final class S3Store implements ObjectStore {
   private static final int PRECONDITION_FAILED = 412;
   private static final int RANGE_NOT_SATISFIABLE = 416;
 
-  private static final Set<Integer> TEMPORARY_STATUSES = Set.of(408, 429, 500, 502, 503, 504);
+  /// S3 reports an error with 200 if it fails after it has begun its response.
+  private static final Set<Integer> TEMPORARY_STATUSES = Set.of(200, 408, 429, 500, 502, 503, 504);
 
   private final URI url;
   private final String bucket;
@@ -257,24 +262,30 @@ final class S3Store implements ObjectStore {
   @Override
   public List<String> list(String folder, String after, int limit) throws IOException {
     String start = prefix + folder + "/";
-    return call(
-        "list " + folder,
-        s3 -> {
-          List<String> names = new ArrayList<>();
-          s3
-              .listObjectsV2Paginator(
-                  list ->
-                      list.bucket(bucket)
-                          .prefix(start)
-                          .maxKeys(Math.min(limit, PAGE_NAMES))
-                          .startAfter(after.isEmpty() ? null : start + after))
-              .contents()
-              .stream()
-              .limit(limit)
-              .forEach(object -> names.add(object.key().substring(start.length())));
-          names.sort(null);
-          return names;
-        });
+    ListObjectsV2Request.Builder request =
+        ListObjectsV2Request.builder()
+            .bucket(bucket)
+            .prefix(start)
+            .maxKeys(Math.min(limit, PAGE_NAMES))
+            .startAfter(after.isEmpty() ? null : start + after);
+    List<String> names = new ArrayList<>();
+    ListObjectsV2Response page;
+    do {
+      page = call("list " + folder, s3 -> requireWhole(s3.listObjectsV2(request.build())));
+      page.contents().forEach(object -> names.add(object.key().substring(start.length())));
+      request.continuationToken(page.nextContinuationToken());
+    } while (page.isTruncated() && names.size() < limit);
+    return names.stream().sorted().limit(limit).toList();
+  }
+
+  /// S3 may send the status 200 with any body. The SDK takes an empty one, or a page that names no
+  /// next page, for the end of the listing.
+  private static ListObjectsV2Response requireWhole(ListObjectsV2Response page) {
+    if (page.isTruncated() == null
+        || (page.isTruncated() && Strings.isNullOrEmpty(page.nextContinuationToken()))) {
+      throw RetryableException.create("the listing is incomplete");
+    }
+    return page;
   }
 
   @Override
@@ -322,6 +333,7 @@ final class S3Store implements ObjectStore {
           SocketTimeoutException _,
           UnknownHostException _,
           EOFException _,
+          XMLStreamException _,
           ApiCallAttemptTimeoutException _,
           RetryableException _ ->
           true;

@@ -12,21 +12,6 @@ import org.jspecify.annotations.Nullable;
 
 /// What a member knows of the newest objects of the backup. For the thread `backup`.
 final class BackupHead {
-  /// After the last entries, an empty object shows up to when their state was the newest.
-  static final long FIRST_HEARTBEAT_NANOS = TimeUnit.SECONDS.toNanos(5);
-
-  /// An idle cluster writes an empty object this often, which shows that it is alive.
-  static final long HEARTBEAT_NANOS = TimeUnit.SECONDS.toNanos(30);
-
-  /// A timeline whose heartbeat is overdue for this long counts as ended.
-  private static final long SILENCE_NANOS = TimeUnit.SECONDS.toNanos(10);
-
-  /// An idle uploader looks this often whether a restored cluster asks for a heartbeat.
-  private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(1_500);
-
-  /// How long a restored cluster waits for that heartbeat.
-  private static final long RESPONSE_NANOS = TimeUnit.SECONDS.toNanos(6);
-
   private static final long RELIST_NANOS = TimeUnit.MINUTES.toNanos(10);
   private static final int MAX_PROBES = 8;
 
@@ -47,14 +32,6 @@ final class BackupHead {
   /// When the store last said that `header` is the newest.
   private long readNanos;
 
-  /// The object after which this member has asked for a heartbeat, and when; -1 if it has not.
-  private long askedSequence = -1;
-
-  private long askedNanos;
-
-  /// When this member last looked whether another cluster has asked.
-  private long polledNanos;
-
   private long listedNanos;
   private boolean mustList = true;
 
@@ -62,7 +39,6 @@ final class BackupHead {
     this.backup = backup;
     this.nanoClock = nanoClock;
     this.seenNanos = nanoClock.getAsLong();
-    this.polledNanos = seenNanos;
   }
 
   @Nullable LogHeader header() {
@@ -89,42 +65,13 @@ final class BackupHead {
 
   /// For how long the next object is due even without new entries; negative before.
   long overdueNanos() {
-    return ageNanos() - heartbeatNanos();
+    return header == null ? 0 : ageNanos() - header.heartbeatNanos();
   }
 
-  /// Whether the cluster that wrote the header has stopped writing. Only this member's monotonic
-  /// clock counts, because the two clusters' wall clocks may disagree.
+  /// Whether the cluster that wrote the header has missed its heartbeat. That is no proof that it
+  /// has stopped, because it may only be cut off from the store.
   boolean isSilent() {
-    return readNanos - seenNanos > heartbeatNanos() + SILENCE_NANOS;
-  }
-
-  /// Asks the header's cluster for a heartbeat, once. That is faster than waiting for its next one.
-  ///
-  /// @return whether a running cluster would have responded by now
-  boolean ignoresRequest() throws IOException {
-    if (askedSequence != lastSequence) {
-      backup.askForHeartbeat(lastSequence);
-      askedSequence = lastSequence;
-      askedNanos = nanoClock.getAsLong();
-    }
-    return readNanos - askedNanos >= RESPONSE_NANOS;
-  }
-
-  /// Whether another cluster waits for a heartbeat. It stays true until the next object is there.
-  boolean isHeartbeatAsked() throws IOException {
-    long now = nanoClock.getAsLong();
-    if (now - polledNanos < POLL_NANOS) {
-      return false;
-    }
-    boolean isAsked = backup.isHeartbeatAsked(lastSequence);
-    polledNanos = isAsked ? polledNanos : now;
-    return isAsked;
-  }
-
-  private long heartbeatNanos() {
-    return header == null || header.hasEntries() || header.needsSnapshot()
-        ? FIRST_HEARTBEAT_NANOS
-        : HEARTBEAT_NANOS;
+    return header != null && readNanos - seenNanos > header.silenceNanos();
   }
 
   /// Whether the snapshot leads to the header, and no member has found a break between them.

@@ -1,5 +1,6 @@
 package dev.etcdj.server.backup.upload;
 
+import dev.etcdj.server.backup.archive.CopyIds;
 import dev.etcdj.server.backup.archive.LogHeader;
 import dev.etcdj.server.backup.archive.TimelineClaim;
 import dev.etcdj.server.durable.RecoveryRevision;
@@ -7,7 +8,6 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /// Decides whether this member's cluster may write behind the newest log object. The cluster ID
@@ -28,8 +28,6 @@ final class BackupOwnership {
     BEGIN_TIMELINE,
     /// This member has not yet applied the entries that the backup has.
     CATCH_UP,
-    /// This cluster begins the next timeline when the last one is silent.
-    AWAIT_SILENCE,
     /// The backup is another cluster's.
     REFUSE
   }
@@ -41,11 +39,6 @@ final class BackupOwnership {
 
   private boolean hasSaved;
 
-  /// The first object that this member has seen of the timeline that it may succeed.
-  private @Nullable LogHeader predecessor;
-
-  private BooleanSupplier expectsStop = () -> false;
-
   /// See [#mayBeBehind].
   private @Nullable LagCheck lagCheck;
 
@@ -56,11 +49,6 @@ final class BackupOwnership {
     this.member = member;
   }
 
-  /// While `isAboutToStop` holds, an upload of the old cluster only restarts the wait for silence.
-  void outwaitWhile(BooleanSupplier isAboutToStop) {
-    expectsStop = isAboutToStop;
-  }
-
   Verdict judge(BackupHead known, BackupBuffer.Window log) throws IOException {
     LogHeader head = known.header();
     if (head == null) {
@@ -69,19 +57,21 @@ final class BackupOwnership {
 
     long end = head.end().index();
     TimelineClaim owner = TimelineClaim.owner(head.timelineId());
-    TimelineClaim successor = TimelineClaim.successor(head.timelineId());
     Boolean matches = log.matches(head.fingerprint(), end);
     // An entry adds at most one revision, so only a recovery explains many more.
     boolean isBumped =
         RecoveryRevision.isLater(
             log.get(log.lastIndex()).revision(),
             head.end().revision() + Math.max(0, log.lastIndex() - end));
-    if (Boolean.TRUE.equals(matches) && !isBumped) {
+    if (isBumped) {
+      if (claims().contains(owner) || isRestoredFrom(head)) {
+        return Verdict.BEGIN_TIMELINE;
+      }
+    } else if (Boolean.TRUE.equals(matches)) {
       change(owner);
       return Verdict.CONTINUE;
-    }
-    if (claims().contains(owner)) {
-      if (matches == null && !isBumped) {
+    } else if (claims().contains(owner)) {
+      if (matches == null) {
         if (end <= log.lastIndex()) {
           change(owner);
           return Verdict.CONTINUE_WITH_GAP;
@@ -90,23 +80,19 @@ final class BackupOwnership {
           return Verdict.CATCH_UP;
         }
       }
-      // The logs have forked: by a recovery of the quorum, or on a copy of the data directories.
-      change(successor);
-    }
-    if (isRestoredFrom(head) || claims().contains(successor)) {
-      if (predecessor == null
-          || predecessor.timelineId() != head.timelineId()
-          || expectsStop.getAsBoolean()) {
-        predecessor = head;
-      }
-      if (head.sequence() <= predecessor.sequence()) {
-        boolean hasStopped = known.isSilent() || (isRestoredFrom(head) && known.ignoresRequest());
-        return hasStopped ? Verdict.BEGIN_TIMELINE : Verdict.AWAIT_SILENCE;
-      }
-      // The other cluster is alive. This one must not take its backup when it next pauses.
+      // The logs have forked without a recovery, as on copies of the data directories. Only the
+      // operator knows which side is to go on.
       save(without(head.timelineId()));
     }
-    return known.snapshot() == null && known.isSilent() ? Verdict.BEGIN_TIMELINE : Verdict.REFUSE;
+    // A cluster that was lost before its first key must not keep the next one out of the backup.
+    boolean isAbandoned =
+        head.end().revision() <= 1 && head.sequence() == known.lastSequence() && known.isSilent();
+    return isAbandoned && !isCopy() ? Verdict.BEGIN_TIMELINE : Verdict.REFUSE;
+  }
+
+  /// Whether this cluster may write only to a backup that it has begun itself.
+  boolean isCopy() {
+    return CopyIds.isCopy(member.clusterId());
   }
 
   /// Whether `head` may hold entries of this cluster that this member has yet to apply. Time cannot
@@ -126,32 +112,14 @@ final class BackupOwnership {
             && !Boolean.FALSE.equals(log.matches(check.head.fingerprint(), end)));
   }
 
-  /// Whether the operator has restored this cluster in place of the one that wrote `head`.
-  boolean isRestoredFrom(LogHeader head) throws IOException {
+  /// Whether this cluster was restored in place of the one that wrote `head`.
+  private boolean isRestoredFrom(LogHeader head) throws IOException {
     return claims().contains(TimelineClaim.restored(head.timelineId()));
-  }
-
-  /// Whether this member may have joined a recovered one, which has the claim and waits for
-  /// silence.
-  ///
-  /// @param firstSequence the newest object when this member was first refused
-  boolean mayFollowRecovery(BackupHead known, long firstSequence) {
-    LogHeader head = known.header();
-    return head != null
-        && head.sequence() <= firstSequence
-        && !known.isSilent()
-        && (claims == null || claims.isEmpty())
-        && RecoveryRevision.isLater(member.revision(), head.end().revision());
   }
 
   /// This member has written `header`.
   void wrote(LogHeader header) throws IOException {
     change(TimelineClaim.owner(header.timelineId()));
-  }
-
-  /// The operator wants this cluster to begin the timeline after that of `head`.
-  void claim(LogHeader head) throws IOException {
-    change(TimelineClaim.successor(head.timelineId()));
   }
 
   List<TimelineClaim> claims() throws IOException {
@@ -174,8 +142,6 @@ final class BackupOwnership {
     return new ArrayList<>(
         claims().stream()
             .filter(claim -> claim.timelineId() != timelineId)
-            // A restored cluster that has used another backup no longer replaces its original.
-            .map(TimelineClaim::waiting)
             .limit(MAX_CLAIMS - 1)
             .toList());
   }
@@ -184,7 +150,6 @@ final class BackupOwnership {
     // A full data disk must not stop the backup, so the claims count even if the write fails.
     claims = List.copyOf(changed);
     hasSaved = true;
-    predecessor = null;
     member.save(claims);
   }
 }

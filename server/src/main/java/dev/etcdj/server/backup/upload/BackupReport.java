@@ -23,12 +23,13 @@ final class BackupReport {
   private static final long WARNING_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(30);
   private static final long REFUSAL_INTERVAL_NANOS = TimeUnit.MINUTES.toNanos(10);
 
-  /// More than a takeover by another member needs.
+  /// More than another member needs to step in.
   private static final double BEHIND_SECONDS = 10;
 
   /// Keeps the age that a wrong clock gives within the range of nanoseconds.
   private static final long MAX_AGE_MILLIS = TimeUnit.DAYS.toMillis(10_000);
 
+  private static final String OWN_URL = "give this cluster a --backup-url of its own";
   private static final String CHECK_STORE =
       "make the object store at --backup-url readable and writable for this member";
 
@@ -167,55 +168,33 @@ final class BackupReport {
     }
   }
 
-  private static String mayStillRun(LogHeader head) {
-    return "the cluster that wrote timeline %d may still run".formatted(head.end().timeline());
+  synchronized void refusedAsCopy() {
+    refused("this cluster is a copy, which writes to no other cluster's backup", OWN_URL);
   }
 
-  synchronized void awaitsResponse(LogHeader head) {
-    waiting(
-        mayStillRun(head),
-        "keep that cluster stopped; unless it responds, this one takes over within 10 s");
-  }
-
-  /// This member has no claim, and does not know whether another one of its cluster has.
-  synchronized void awaitsOtherMember(LogHeader head) {
-    waiting(
-        mayStillRun(head),
-        "keep that cluster stopped, and ask again in 40 s; a cluster from a snapshot file is refused then, and must claim the backup");
-  }
-
-  synchronized void awaitsSilence(LogHeader head) {
-    String reason = mayStillRun(head);
-    String remedy = "keep that cluster stopped; this one takes over within 40 s";
-    if (!finding.reason.equals(reason) && isDue(reason, REFUSAL_INTERVAL_NANOS)) {
-      LOG.atInfo()
-          .addKeyValue("reason", reason)
-          .addKeyValue("remedy", remedy)
-          .log("waiting to begin a new timeline in the backup");
-    }
-    waiting(reason, remedy);
-  }
-
-  /// @param isAlive whether this member has seen the other cluster upload, and not stop
-  /// @param revision this cluster's
-  synchronized void refused(LogHeader head, boolean isAlive, long revision) {
-    String reason;
-    String remedy;
-    if (isAlive) {
-      reason = "another cluster is uploading to it, and has reached " + head.end();
-      remedy = "give this cluster a --backup-url of its own";
-    } else if (revision < head.end().revision()) {
-      reason =
-          "it ends at %s, and this cluster, at revision %d, does not continue that history"
-              .formatted(head.end(), revision);
-      remedy =
-          "if this cluster has the data that you want, run `etcdctl-j backup claim`; only to replace all of its keys with the other cluster's, follow \"Restore the cluster\" in \"What to do when\"";
+  /// A claim would stop the other cluster, so it is not advised while that one may be uploading.
+  ///
+  /// @param hasUploaded whether this member has seen an object of the other cluster arrive
+  synchronized void refusedByRecent(LogHeader head, boolean hasUploaded) {
+    if (hasUploaded) {
+      refused("another cluster is uploading to it, and has reached " + head.end(), OWN_URL);
     } else {
-      reason =
-          "it ends at %s, and no data directory of this cluster is known to have written that"
-              .formatted(head.end());
-      remedy = "if the URL is meant for this cluster, run `etcdctl-j backup claim`";
+      refused(
+          "it ends at %s, and the cluster that wrote that may still upload".formatted(head.end()),
+          "ask again in 40 s");
     }
+  }
+
+  /// @param revision this cluster's
+  synchronized void refusedBySilent(LogHeader head, long revision) {
+    refused(
+        "it ends at %s, and this cluster, at revision %d, does not continue that history"
+            .formatted(head.end(), revision),
+        "if this cluster is to replace the other one, run `etcdctl-j backup claim`, which stops that one; to get the other one's keys instead, follow \"Restore the cluster\" in \"What to do when\"");
+  }
+
+  @GuardedBy("this")
+  private void refused(String reason, String remedy) {
     if (isDue(remedy, REFUSAL_INTERVAL_NANOS)) {
       LOG.atError()
           .addKeyValue("reason", reason)

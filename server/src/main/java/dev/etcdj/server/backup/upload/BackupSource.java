@@ -14,6 +14,11 @@ public interface BackupSource {
 
   long revision();
 
+  long clusterId();
+
+  /// Whether the cluster has or had a member with this ID.
+  boolean knows(long memberId);
+
   /// Whether this member's store is known to differ from the others'.
   boolean isCorrupt();
 

@@ -3,9 +3,9 @@ package dev.etcdj.server.backup.upload;
 import dev.etcdj.raft.log.Entry;
 import dev.etcdj.server.backup.archive.Backup;
 import dev.etcdj.server.backup.archive.BackupEntry;
-import dev.etcdj.server.backup.archive.BackupRevisions;
 import dev.etcdj.server.backup.archive.LogHeader;
 import dev.etcdj.server.backup.archive.SnapshotManifest;
+import dev.etcdj.server.backup.archive.TakeOver;
 import dev.etcdj.server.backup.upload.BackupBuffer.Applied;
 import dev.etcdj.server.backup.upload.BackupClock.Reading;
 import dev.etcdj.server.backup.upload.BackupOwnership.Verdict;
@@ -35,8 +35,8 @@ public final class BackupUploader {
   /// How often [#tick] is called.
   public static final long TICK_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
-  /// A follower takes over when an object is overdue for this long.
-  static final long TAKEOVER_NANOS = TimeUnit.SECONDS.toNanos(3);
+  /// A follower uploads when an object is overdue for this long.
+  static final long STALL_NANOS = TimeUnit.SECONDS.toNanos(3);
 
   /// A follower that is behind cannot recognize its own cluster's log for about this long.
   private static final long DOUBT_NANOS = TimeUnit.SECONDS.toNanos(10);
@@ -91,10 +91,12 @@ public final class BackupUploader {
   private boolean isContinuing;
 
   private boolean isStoreChecked;
-  private boolean isRevisionReserved;
   private boolean awaitsSnapshot;
   private boolean isSnapshotForRequest;
   private boolean isClaimMade;
+
+  /// The timeline whose cluster the operator wants to replace. It counts while `isClaimMade`.
+  private long claimedTimelineId;
 
   /// When the backup last had all entries of this member.
   private long caughtUpNanos;
@@ -139,10 +141,9 @@ public final class BackupUploader {
   /// the first step.
   ///
   /// @return completes when the first check has ended without such a proof
-  public CompletableFuture<Void> obeyTakeOvers(Fence fence, long clusterId) {
-    TakeOverCheck check = new TakeOverCheck(backup, member, fence, clusterId, clock::nanos);
+  public CompletableFuture<Void> obeyTakeOvers(Fence fence) {
+    TakeOverCheck check = new TakeOverCheck(backup, member, fence, clock::nanos);
     takeOvers = check;
-    ownership.outwaitWhile(check::awaitsOldCluster);
     return check.passed();
   }
 
@@ -208,10 +209,9 @@ public final class BackupUploader {
   }
 
   private boolean attempt(boolean flush) throws IOException {
-    if (!isStoreChecked) {
-      // Every member does it at its start, because it would delay a takeover.
-      backup.requireConditionalWrites(random.getAsLong());
-      isStoreChecked = true;
+    if (!ownership.isCopy()) {
+      // Every member does it at its start, because it would delay its first upload.
+      checkStore();
     }
     boolean hasListed = refresh();
     if (!hasListed && plan(flush) == null) {
@@ -224,14 +224,34 @@ public final class BackupUploader {
     // The entries are taken after the last read, so that the object has all that it can.
     Upload upload = plan(flush);
     isContinuing = false;
-    return upload != null && !isReplacedMeanwhile() && append(upload);
+    return upload != null && append(upload);
   }
 
-  /// A new timeline is not in the record of a take-over that came after the last check.
-  private boolean isReplacedMeanwhile() throws IOException {
-    return verdict == Verdict.BEGIN_TIMELINE
-        && takeOvers != null
-        && takeOvers.runNow(ownership.claims());
+  private void checkStore() throws IOException {
+    if (!isStoreChecked) {
+      backup.requireConditionalWrites(random.getAsLong());
+      isStoreChecked = true;
+    }
+  }
+
+  /// Leaves the proof for the cluster of the last timeline, unless this one was replaced meanwhile.
+  ///
+  /// @return whether the next timeline may begin
+  private boolean takeOver() throws IOException {
+    if (takeOvers != null && takeOvers.runNow(ownership.claims())) {
+      return false;
+    }
+    LogHeader head = known.header();
+    if (head != null) {
+      TakeOver.recordBefore(
+          backup,
+          head,
+          member.clusterId(),
+          member.revision(),
+          member.knows(head.writer()),
+          clock.read().millis());
+    }
+    return true;
   }
 
   /// Brings `known` up to date, with no request if nothing can have changed.
@@ -266,15 +286,15 @@ public final class BackupUploader {
   private boolean isQuiet() {
     LogHeader head = known.header();
     if (verdict == Verdict.REFUSE) {
-      return !ownership.mayFollowRecovery(known, verdictSequence)
+      return (known.isSilent() || known.lastSequence() > verdictSequence)
           && clock.nanos() - verdictNanos > DOUBT_NANOS
-          && known.unreadNanos() < BackupHead.HEARTBEAT_NANOS;
+          && known.unreadNanos() < LogHeader.HEARTBEAT_NANOS;
     }
     return verdict == Verdict.CONTINUE
         && head != null
         && head.end().index() == buffer.lastIndex()
         && known.isRestorable()
-        && known.overdueNanos() < TAKEOVER_NANOS;
+        && known.overdueNanos() < STALL_NANOS;
   }
 
   /// Returns the object that this member should write, or null. The result holds no other entries
@@ -292,7 +312,7 @@ public final class BackupUploader {
     isUploader &= head != null && head.writer() == member.view().self();
     Verdict next = judge(log);
     NextObject object = new NextObject(known, log, member.view().self(), now, isCurrent, written);
-    if (next == Verdict.CATCH_UP || next == Verdict.AWAIT_SILENCE || next == Verdict.REFUSE) {
+    if (next == Verdict.CATCH_UP || next == Verdict.REFUSE) {
       isUploader = false;
       caughtUpNanos = now.nanos();
       return null;
@@ -305,7 +325,7 @@ public final class BackupUploader {
     }
     if (next == Verdict.CONTINUE_WITH_GAP || head.sequence() != known.lastSequence()) {
       // Another member may still have the entries.
-      return isCurrent && isTurn(isUploader ? 0 : 2 * TAKEOVER_NANOS, flush)
+      return isCurrent && isTurn(isUploader ? 0 : 2 * STALL_NANOS, flush)
           ? object.restart(head.timelineId(), head.end().timeline())
           : null;
     }
@@ -331,12 +351,8 @@ public final class BackupUploader {
     LogHeader head = known.header();
     verdictIndex = log.lastIndex();
     Verdict next = ownership.judge(known, log);
-    boolean isClaimDue = claimRequest.isOpen() && !isClaimMade && clock.isCurrent();
-    if (head != null && next == Verdict.REFUSE && isClaimDue) {
-      isClaimMade = true;
-      LOG.atInfo().addKeyValue("timeline", head.end().timeline()).log("claiming the backup");
-      ownership.claim(head);
-      next = ownership.judge(known, log);
+    if (head != null && next == Verdict.REFUSE && isClaimed(head)) {
+      next = Verdict.BEGIN_TIMELINE;
     }
     // A member that falls behind lacks the entries of its own cluster's newest objects again.
     boolean fellBehind = !clock.isCurrent() || buffer.gaps() != verdictGaps;
@@ -346,13 +362,18 @@ public final class BackupUploader {
       verdictNanos = clock.nanos();
       verdictSequence = known.lastSequence();
     }
-    boolean succeeds = next == Verdict.AWAIT_SILENCE || next == Verdict.BEGIN_TIMELINE;
-    if (head != null && succeeds && !isRevisionReserved) {
-      // This cluster may be lost before its first upload, or have lower revisions than the last.
-      BackupRevisions.reserve(backup, Math.max(member.revision(), head.end().revision()));
-    }
-    isRevisionReserved = succeeds;
     return next;
+  }
+
+  /// A claim waits until this member is certain that the backup is not its own cluster's. It does
+  /// not extend to a timeline that begins afterwards.
+  private boolean isClaimed(LogHeader head) {
+    if (claimRequest.isOpen() && !isClaimMade && report.isRefused() && clock.isCurrent()) {
+      isClaimMade = true;
+      claimedTimelineId = head.timelineId();
+      LOG.atInfo().addKeyValue("timeline", head.end().timeline()).log("claiming the backup");
+    }
+    return isClaimMade && claimedTimelineId == head.timelineId() && !ownership.isCopy();
   }
 
   /// `head` is known to hold this cluster's log.
@@ -364,9 +385,7 @@ public final class BackupUploader {
     if (!known.isRestorable() || isBroken || (isUploader && monitor.failure() != null)) {
       return;
     }
-    if (isNewest
-        && known.overdueNanos() < 2 * TAKEOVER_NANOS
-        && last.at().nanos() - stepNanos <= 0) {
+    if (isNewest && known.overdueNanos() < 2 * STALL_NANOS && last.at().nanos() - stepNanos <= 0) {
       // By now this member has heard of all that was committed before the last step.
       report.restorable(head, stepNanos);
     } else if (!last.isLate()) {
@@ -384,7 +403,7 @@ public final class BackupUploader {
     long stalledNanos = Math.min(known.ageNanos(), clock.nanos() - caughtUpNanos);
     return hasRole()
         ? stalledNanos >= delayNanos
-        : !flush && stalledNanos >= delayNanos + TAKEOVER_NANOS;
+        : !flush && stalledNanos >= delayNanos + STALL_NANOS;
   }
 
   private boolean hasRole() {
@@ -400,8 +419,7 @@ public final class BackupUploader {
     return isBroken
         || wantsSnapshot()
         || (hasRole() && snapshots.isDue(known))
-        || known.overdueNanos() >= (hasRole() ? 0 : TAKEOVER_NANOS)
-        || (hasRole() && known.isHeartbeatAsked());
+        || known.overdueNanos() >= (hasRole() ? 0 : STALL_NANOS);
   }
 
   private long nextTimeline() {
@@ -417,6 +435,10 @@ public final class BackupUploader {
   private boolean append(Upload upload) throws IOException {
     if (member.isCorrupt() || !mayUpload.getAsBoolean()) {
       isUploader = false;
+      return false;
+    }
+    checkStore();
+    if (verdict == Verdict.BEGIN_TIMELINE && !takeOver()) {
       return false;
     }
     LogHeader header = upload.header();
@@ -487,10 +509,6 @@ public final class BackupUploader {
           verdict == null
               ? "this member has applied no request yet"
               : "this member is behind the backup");
-    } else if (head != null && verdict == Verdict.AWAIT_SILENCE && ownership.isRestoredFrom(head)) {
-      report.awaitsResponse(head);
-    } else if (head != null && verdict == Verdict.AWAIT_SILENCE) {
-      report.awaitsSilence(head);
     } else if (head != null && verdict == Verdict.REFUSE) {
       concludeRefusal(head);
     } else if (verdict != Verdict.CONTINUE || isBroken || !known.isRestorable()) {
@@ -526,17 +544,17 @@ public final class BackupUploader {
     boolean lacksEntries = end <= log.lastIndex() && log.matches(head.fingerprint(), end) == null;
     boolean isDue =
         (member.view().isLeader() && !lacksEntries)
-            || (clock.isCurrent() && (isClaimMade || clock.nanos() - verdictNanos > DOUBT_NANOS));
+            || (clock.isCurrent()
+                && (claimRequest.isOpen() || clock.nanos() - verdictNanos > DOUBT_NANOS));
     boolean isCertain =
         report.isRefused()
             || (isDue && (end <= verdictIndex || !ownership.mayBeBehind(head, buffer)));
-    if (!report.isRefused()
-        && !isClaimMade
-        && ownership.mayFollowRecovery(known, verdictSequence)) {
-      report.awaitsOtherMember(head);
+    if (isCertain && ownership.isCopy()) {
+      report.refusedAsCopy();
+    } else if (isCertain && known.isSilent()) {
+      report.refusedBySilent(head, member.revision());
     } else if (isCertain) {
-      boolean isAlive = (isClaimMade || head.sequence() > verdictSequence) && !known.isSilent();
-      report.refused(head, isAlive, member.revision());
+      report.refusedByRecent(head, head.sequence() > verdictSequence);
     } else {
       report.catchesUp(
           member.view().hasLeader(), "this member does not know yet whose backup it is");
@@ -582,8 +600,8 @@ public final class BackupUploader {
     return snapshotRequest.make();
   }
 
-  /// Lets this cluster continue another cluster's backup with a new timeline, unless that cluster
-  /// still uploads. It deletes nothing.
+  /// Lets this cluster continue another cluster's backup with a new timeline, which fences that
+  /// cluster. It deletes nothing, and a copy cannot do it.
   ///
   /// @return completes when this cluster can be restored from the backup; fails with an
   ///     `IOException` that names the cause

@@ -23,32 +23,21 @@ public final class TakeOverCheck {
   /// The time between two checks. One that has failed is repeated at the next step.
   public static final long PERIOD_NANOS = TimeUnit.SECONDS.toNanos(10);
 
-  /// For this long after its start, a cluster that has taken over expects the old one to stop.
-  private static final long PATIENCE_NANOS = 6 * PERIOD_NANOS;
-
   private final Backup backup;
   private final BackupSource member;
   private final Fence fence;
-  private final long clusterId;
   private final LongSupplier nanoClock;
-  private final long startNanos;
   private final CompletableFuture<Void> passed = new CompletableFuture<>();
 
   private long dueNanos;
   private boolean isFailing;
 
-  /// Whether the record names this member's cluster as the restored one.
-  private boolean hasTakenOver;
-
-  TakeOverCheck(
-      Backup backup, BackupSource member, Fence fence, long clusterId, LongSupplier nanoClock) {
+  TakeOverCheck(Backup backup, BackupSource member, Fence fence, LongSupplier nanoClock) {
     this.backup = backup;
     this.member = member;
     this.fence = fence;
-    this.clusterId = clusterId;
     this.nanoClock = nanoClock;
-    this.startNanos = nanoClock.getAsLong();
-    this.dueNanos = startNanos;
+    this.dueNanos = nanoClock.getAsLong();
   }
 
   /// Completes when the first check has ended without a proof. Any thread.
@@ -60,7 +49,7 @@ public final class TakeOverCheck {
   ///
   /// @return whether the member is fenced
   boolean run(List<TimelineClaim> claims) {
-    if (nanoClock.getAsLong() - dueNanos >= 0 && claims.stream().anyMatch(TakeOver::concerns)) {
+    if (nanoClock.getAsLong() - dueNanos >= 0 && claims.stream().anyMatch(TimelineClaim::holds)) {
       try {
         check(claims);
         dueNanos = nanoClock.getAsLong() + PERIOD_NANOS;
@@ -81,15 +70,14 @@ public final class TakeOverCheck {
     return false;
   }
 
-  /// As [#run], whether or not a check is due.
-  boolean runNow(List<TimelineClaim> claims) {
-    dueNanos = nanoClock.getAsLong();
-    return run(claims);
+  /// As [#run], but whether or not a check is due, and it throws what the store throws.
+  boolean runNow(List<TimelineClaim> claims) throws IOException {
+    check(claims);
+    return fence.isRaised();
   }
 
   private void check(List<TimelineClaim> claims) throws IOException {
     TakeOver record = TakeOver.read(backup);
-    hasTakenOver = record != null && record.clusterId() == clusterId;
     if (record == null || !record.replaces(claims, member.revision()) || record.isRevoked(backup)) {
       return;
     }
@@ -100,10 +88,5 @@ public final class TakeOverCheck {
     } else {
       fence.raise(new Fence.Mark(Fence.Kind.REPLACED, record.revision()));
     }
-  }
-
-  /// Whether a cluster that still uploads is about to find that this one has replaced it.
-  boolean awaitsOldCluster() {
-    return hasTakenOver && nanoClock.getAsLong() - startNanos < PATIENCE_NANOS;
   }
 }

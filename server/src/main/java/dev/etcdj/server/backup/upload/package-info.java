@@ -8,7 +8,7 @@
 /// | `BackupClock`      | When was an entry committed, and is that known?          |
 /// | `BackupHead`       | Which are the newest objects in the store?               |
 /// | `BackupOwnership`  | May this cluster write behind them?                      |
-/// | [TakeOverCheck]    | Has a restored cluster replaced this one?                |
+/// | [TakeOverCheck]    | Has another cluster replaced this one?                   |
 /// | `NextObject`       | What does the next log object say?                       |
 /// | `BackupSnapshots`  | Is a snapshot due, and what has expired?                 |
 /// | `ChainMonitor`     | Can the newest state still be restored?                  |

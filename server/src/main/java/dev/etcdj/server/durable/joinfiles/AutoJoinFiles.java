@@ -31,7 +31,6 @@ import org.slf4j.LoggerFactory;
 /// ```
 /// joining                           auto-join is creating `member`, which has served no client
 /// <request>[.force]                 an [OperatorRequest], which the running member deletes
-/// <request>.expire-leases[.force]   the same with `--expire-leases`; older releases do not take it
 /// <request>.answer                  `done` or `refused`, a line feed, and a text for the operator
 /// removed                           a cluster has removed this member, which has not served since
 /// fence                             a take-over has replaced this member's cluster, see [Fence]
@@ -44,13 +43,9 @@ public final class AutoJoinFiles {
   private static final int MAX_ANSWER_BYTES = 16 << 10;
 
   /// A request that the member has taken.
-  public record Taken(OperatorRequest request, boolean force, boolean expiresLeases) {
+  public record Taken(OperatorRequest request, boolean force) {
     static List<Taken> formsOf(OperatorRequest request) {
-      return List.of(
-          new Taken(request, true, false),
-          new Taken(request, false, false),
-          new Taken(request, true, true),
-          new Taken(request, false, true));
+      return List.of(new Taken(request, true), new Taken(request, false));
     }
   }
 
@@ -112,8 +107,8 @@ public final class AutoJoinFiles {
   }
 
   /// See [QuorumRecovery#request].
-  public void recoverAtNextStart(long revision, boolean expiresLeases) {
-    QuorumRecovery.request(files, dir, revision, expiresLeases);
+  public void recoverAtNextStart(long revision) {
+    QuorumRecovery.request(files, dir, revision);
   }
 
   /// Clears away what an interrupted attempt to join has left. Only without [#hasData].
@@ -233,23 +228,17 @@ public final class AutoJoinFiles {
     }
   }
 
-  /// Makes a request that keeps the leases.
-  public void request(OperatorRequest request, boolean force) throws StartException {
-    request(request, force, false);
-  }
-
   /// Asks the member that runs on this directory.
   ///
   /// @throws StartException if the directory has no data, or cannot be written
-  public void request(OperatorRequest request, boolean force, boolean expiresLeases)
-      throws StartException {
+  public void request(OperatorRequest request, boolean force) throws StartException {
     if (!Wal.exists(files, dir.wal())) {
       throw new StartException(
           "%s holds no WAL: run this on a member that has kept its data".formatted(dir.root()));
     }
     try {
       files.delete(path(request, ".answer"));
-      create(path(new Taken(request, force, expiresLeases)));
+      create(path(new Taken(request, force)));
     } catch (IOException e) {
       throw new StartException("cannot write " + dir.root() + ": " + e, e);
     }
@@ -303,9 +292,7 @@ public final class AutoJoinFiles {
   }
 
   private Path path(Taken form) {
-    return path(
-        form.request(),
-        (form.expiresLeases() ? ".expire-leases" : "") + (form.force() ? ".force" : ""));
+    return path(form.request(), form.force() ? ".force" : "");
   }
 
   private Path path(OperatorRequest request, String suffix) {

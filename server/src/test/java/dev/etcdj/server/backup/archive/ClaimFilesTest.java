@@ -27,7 +27,8 @@ class ClaimFilesTest {
     assertTrue(new ClaimFiles(dir, URI.create("s3://bucket/etcd/?sse=AES256")).hasUsedUrl());
     assertEquals("owner 0000000000000002\n", Files.readString(dir.snap().resolve("backup")));
 
-    TimelineClaim.successor(1).write(dir);
-    assertEquals(List.of(TimelineClaim.successor(1), TimelineClaim.owner(2)), right.read());
+    TimelineClaim.restored(1).write(dir);
+    TimelineClaim stored = new TimelineClaim(TimelineClaim.Kind.SUCCESSOR, 1);
+    assertEquals(List.of(stored, TimelineClaim.owner(2)), right.read());
   }
 }

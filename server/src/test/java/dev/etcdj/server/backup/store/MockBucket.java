@@ -40,6 +40,9 @@ final class MockBucket implements AutoCloseable {
   final List<Headers> requests = new CopyOnWriteArrayList<>();
   volatile Condition condition = Condition.ATOMIC;
 
+  /// Unless it is null, it is the body of each listing, with the status 200.
+  volatile String brokenListing;
+
   /// Gets a request and its body, and returns null to let it pass.
   volatile BiFunction<HttpExchange, byte[], Refusal> policy = (_, _) -> null;
 
@@ -132,11 +135,18 @@ final class MockBucket implements AutoCloseable {
     String token = query.get("continuation-token");
     String next =
         token == null ? query.getOrDefault("start-after", prefix) : objects.higherKey(token);
+    String broken = brokenListing;
+    if (broken != null) {
+      respond(call, 200, broken.getBytes(UTF_8));
+      return;
+    }
     StringBuilder page = new StringBuilder("<ListBucketResult>");
     if (next != null && next.startsWith(prefix)) {
       page.append("<IsTruncated>true</IsTruncated>")
           .append("<NextContinuationToken>%s</NextContinuationToken>".formatted(next))
           .append(token == null ? "" : "<Contents><Key>%s</Key></Contents>".formatted(next));
+    } else {
+      page.append("<IsTruncated>false</IsTruncated>");
     }
     respond(call, 200, page.append("</ListBucketResult>").toString().getBytes(UTF_8));
   }

@@ -123,7 +123,7 @@ class S3StoreTest {
             new Member(1, "a", List.of(), List.of(), false),
             new Member(2, "b", List.of(), List.of(), false));
     BackupPoint point = new BackupPoint(1, 5, 5, 0);
-    long first = RestoreRevision.choose(backup, new InitialCluster(1, 9, members), point, 0, false);
+    long first = RestoreRevision.ofTakeOver(backup, new InitialCluster(1, 9, members), point, 0);
     bucket.policy =
         (call, body) -> {
           String name = call.getRequestURI().getPath().replaceFirst("^/bucket/?", "");
@@ -133,7 +133,7 @@ class S3StoreTest {
           return isStored ? new Refusal(500, "InternalError") : null;
         };
     assertEquals(
-        first, RestoreRevision.choose(backup, new InitialCluster(2, 9, members), point, 0, false));
+        first, RestoreRevision.ofTakeOver(backup, new InitialCluster(2, 9, members), point, 0));
   }
 
   private final List<String> notices = new ArrayList<>();
@@ -163,6 +163,23 @@ class S3StoreTest {
     assertTrue(
         notices.getFirst().startsWith("Waiting up to 120 s for the bucket: cannot read log/1"),
         notices::toString);
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "",
+        "<ListBucketResult><IsTruncated>true</IsTruncated></ListBucketResult>",
+        "<ListBucketResult><IsTruncated>false</IsTruncated><Contents><Ke",
+        "<Error><Code>InternalError</Code></Error>",
+        "no XML"
+      })
+  void aBrokenListingIsRequestedAgain(String body) throws Exception {
+    MockBucket bucket = keep(new MockBucket(null));
+    bucket.objects.put("a/log/1", ONE);
+    bucket.brokenListing = body;
+    ObjectStore store = retrying(store("s3://bucket/a", bucket), () -> bucket.brokenListing = null);
+    assertEquals(List.of("1"), store.list("log", "", 9));
   }
 
   @Test

@@ -6,10 +6,12 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.etcdj.server.backup.archive.BackupRevisions;
+import dev.etcdj.server.backup.archive.CopyIds;
 import dev.etcdj.server.backup.archive.FoundingRestore;
 import dev.etcdj.server.backup.archive.RestoreTarget;
-import dev.etcdj.server.backup.archive.TimelineClaim;
+import dev.etcdj.server.backup.archive.TakeOver;
 import dev.etcdj.server.backup.upload.BackupHealth.State;
+import dev.etcdj.server.durable.InitialCluster;
 import dev.etcdj.server.durable.RecoveryRevision;
 import java.io.IOException;
 import java.io.InterruptedIOException;
@@ -19,6 +21,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -27,8 +30,8 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/// Guarantees: a cluster gets back into its own backup, takes another's only when that one has
-/// stopped, and no recovery uses a revision again.
+/// Guarantees: a cluster gets back into its own backup, takes another's only after a recovery or a
+/// claim, and no recovery uses a revision again.
 class BackupClaimTest extends BackupWorld {
   @Test
   void aClusterContinuesItsBackupWhenAMistypedUrlIsRolledBack() throws IOException {
@@ -128,76 +131,66 @@ class BackupClaimTest extends BackupWorld {
   }
 
   @Test
-  void aClaimFailsWhileTheOwnerLivesEvenIfItIsIdle() throws IOException {
+  void noClaimIsAdvisedWhileTheOwnerLivesEvenIfItIsIdle() throws IOException {
     Node owner = new Node(1, "a").leads();
     run(3, owner);
     idle(6, owner);
     Node other = new Node(1, "b").leads();
     other.apply(1);
-    other.clockOffsetMillis = 86_400_000;
-    CompletableFuture<Void> claim = other.uploader.requestClaim();
-    idle(25, owner, other);
-    assertFalse(claim.isDone());
-    idle(10, owner, other);
-    assertTrue(claim.exceptionNow().getMessage().endsWith("a --backup-url of its own"));
-    idle(100, other);
-    assertEquals(List.of("1:1-3"), ranges());
-  }
-
-  @ParameterizedTest
-  @ValueSource(ints = {0, 1, 6, 7, 20})
-  void aRestoredCopyLeavesTheBackupOfARunningClusterAlone(int idleSeconds) throws IOException {
-    Node old = new Node(1, "a").leads();
-    run(3, old);
-    idle(idleSeconds, old);
-    Node copy =
-        new Node(1, "b", TimelineClaim.restored(old.claims.getFirst().timelineId())).leads();
-    copy.apply(1);
-    copy.clockOffsetMillis = 86_400_000;
-    idle(60, old, copy);
-    assertEquals(State.HEALTHY, old.state());
-    assertEquals(State.REFUSED, copy.state());
-    idle(100, copy);
-    assertEquals(List.of("1:1-3"), ranges());
+    for (int second = 0; second < 100; second++) {
+      idle(1, owner, other);
+      assertFalse(other.uploader.status().remedy().contains("claim"));
+    }
+    assertTrue(other.uploader.status().remedy().endsWith("a --backup-url of its own"));
   }
 
   @Test
-  void aRestoreOfAnIdleClusterThatHasStoppedIsBackedUpWithinSeconds() throws IOException {
-    Node old = new Node(1, "a").leads();
-    run(3, old);
-    idle(7, old);
-    Node restored =
-        new Node(1, "b", TimelineClaim.restored(old.claims.getFirst().timelineId())).leads();
-    run(8, restored);
-    assertEquals(State.HEALTHY, restored.state());
-    run(60, old, restored);
-    assertEquals(State.REFUSED, old.state());
+  void aCopyWritesNothingToTheBackupOfASilentOriginalEvenIfItIsToldToClaim() throws IOException {
+    run(3, new Node(1, "a").leads());
+    Node copy = new Node(1, "b").leads();
+    copy.clusterId = CopyIds.mark(new InitialCluster(1, 7, List.of())).clusterId();
+    copy.bump = RecoveryRevision.BUMP;
+    requests.clear();
+    run(100, copy);
+    CompletableFuture<Void> claim = copy.uploader.requestClaim();
+    run(3, copy);
+    assertTrue(claim.exceptionNow().getMessage().contains("this cluster is a copy"));
+    assertEquals(Set.of("GET", "LIST"), requests.keySet());
+
+    objects = new TreeMap<>();
+    copy = copy.restarted(1);
+    run(3, copy);
+    assertEquals(State.HEALTHY, copy.state());
   }
 
   @Test
-  void aClusterFromASnapshotFileIsPromisedNoTakeover() throws IOException {
+  void aClusterThatNeverHadAKeyDoesNotKeepTheNextOneOut() throws IOException {
+    run(1, new Node(1, "a").leads());
+    Node next = new Node(1, "b").leads();
+    run(20, next);
+    assertEquals(State.HEALTHY, next.state());
+  }
+
+  @Test
+  void aClusterFromASnapshotFileNeedsAClaim() throws IOException {
     run(3, new Node(1, "a").leads());
     Node restored = new Node(1, "b").leads();
     restored.bump = 2 * RecoveryRevision.BUMP;
-    run(5, restored);
-    assertEquals(State.WAITING, restored.state());
-    assertFalse(restored.uploader.status().remedy().contains("takes over"));
-    run(40, restored);
+    run(60, restored);
     assertEquals(State.REFUSED, restored.state());
+    assertEquals(List.of("1:1-3"), ranges());
   }
 
   @Test
-  void aRestoredClusterThatHasUsedAnotherBackupLeavesItsOriginalAlone() throws IOException {
-    Node old = new Node(1, "a").leads();
-    run(3, old);
-    NavigableMap<String, byte[]> original = objects;
-    objects = new TreeMap<>();
-    Node copy =
-        new Node(1, "b", TimelineClaim.restored(old.claims.getFirst().timelineId())).leads();
-    run(3, copy);
-    objects = original;
-    run(60, old, copy.restarted(1));
-    assertEquals(List.of("1:1-63"), ranges());
+  void aForkWithoutARecoveryDoesNotReplaceTheOtherSideWhenThatIsSilent() throws IOException {
+    Node one = new Node(1, "a").leads();
+    run(3, one);
+    Node fork = one.restarted(3);
+    fork.history = "b";
+    run(3, one);
+    run(100, fork);
+    assertEquals(State.REFUSED, fork.state());
+    assertEquals(List.of("1:1-6"), ranges());
   }
 
   @Test
@@ -215,21 +208,6 @@ class BackupClaimTest extends BackupWorld {
     isUnopposed.set(true);
     run(1, member);
     assertEquals(List.of("1:1-44"), ranges());
-  }
-
-  @Test
-  void aMemberThatJoinsARecoveredOneWaitsWithIt() throws IOException {
-    Node old = new Node(1, "a").leads();
-    run(3, old);
-    idle(6, old);
-    Node founder = old.successor("b");
-    Node joined = new Node(2, "b");
-    founder.bump = RecoveryRevision.BUMP;
-    joined.bump = RecoveryRevision.BUMP;
-    run(30, founder, joined);
-    assertEquals(founder.uploader.status().reason(), joined.uploader.status().reason());
-    run(15, founder, joined);
-    assertEquals(State.HEALTHY, joined.state());
   }
 
   @Test
@@ -251,13 +229,21 @@ class BackupClaimTest extends BackupWorld {
   }
 
   @Test
-  void aRestoredClusterWhoseClockIsBehindStillBeginsItsTimeline() throws IOException {
+  void aFounderLeavesABackupAloneThatWasJustWritten() throws IOException {
     Node old = new Node(1, "a").leads();
     run(3, old);
-    Node restored = old.successor("b");
-    restored.clockOffsetMillis = -86_400_000;
-    run(20, restored);
-    assertEquals(List.of("1:1-3", "2:17-20"), ranges());
+    for (int second = 0; second < 70; second++) {
+      idle(1, old);
+      assertThrows(IOException.class, () -> FoundingRestore.plan(reader(), nowMillis));
+    }
+    assertTrue(FoundingRestore.plan(reader(), nowMillis + 40_000).isPresent());
+  }
+
+  @Test
+  void aListingThatLacksTheLastObjectsDoesNotEndARestore() throws IOException {
+    run(9, new Node(1, "a").leads());
+    unlistedFrom = log(4);
+    assertEquals(9, restoreNewest());
   }
 
   @Test
@@ -267,7 +253,7 @@ class BackupClaimTest extends BackupWorld {
     member = member.restarted(3);
     member.bump = 1_000_000_000;
     run(20, member);
-    assertEquals(List.of("1:1-3", "2:1000000020-1000000023"), ranges());
+    assertEquals(List.of("1:1-3", "2:1000000004-1000000023"), ranges());
   }
 
   @Test
@@ -288,7 +274,7 @@ class BackupClaimTest extends BackupWorld {
     run(3, new Node(1, "a").leads());
     FoundingRestore.Plan first = FoundingRestore.plan(reader(), 0).orElseThrow();
     assertEquals(3 + RecoveryRevision.BUMP, first.newRevision());
-    first.reserve(reader());
+    var _ = TakeOver.record(reader(), first.newRevision(), 1);
     FoundingRestore.Plan second = FoundingRestore.plan(reader(), 0).orElseThrow();
     assertEquals(first.target(), second.target());
     assertEquals(3 + 2 * RecoveryRevision.BUMP, second.newRevision());
@@ -299,13 +285,16 @@ class BackupClaimTest extends BackupWorld {
     Node old = new Node(1, "a").leads();
     run(50, old);
     Node lower = old.successor("b");
+    lower.knowsWriters = true;
     run(20, lower);
     assertEquals(50, BackupRevisions.highest(reader()));
     Node raised = lower.successor("c");
     raised.bump = 5_000;
-    run(1, raised);
-    assertEquals(State.WAITING, raised.state());
-    assertEquals(5_001, BackupRevisions.highest(reader()));
+    raised.knowsWriters = true;
+    raised.failsSnapshots = true;
+    run(2, raised);
+    objects.subMap("log/", "log0").clear();
+    assertEquals(5_002, BackupRevisions.highest(reader()));
   }
 
   /// Both backups have the same key, and the same names, indexes and snapshot bytes.

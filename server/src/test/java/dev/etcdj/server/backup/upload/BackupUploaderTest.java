@@ -105,25 +105,14 @@ class BackupUploaderTest extends BackupWorld {
   }
 
   @Test
-  void aRestoredClusterBeginsATimelineAndTheOldOneStops() throws IOException {
+  void aSuccessorBeginsATimelineAndTheOldClusterUploadsNoMore() throws IOException {
     Node old = new Node(1, "a").leads();
     run(3, old);
     Node restored = old.successor("b");
     run(20, restored);
     run(30, old);
     assertTrue(old.uploader.isRefused());
-    assertEquals(List.of("1:1-3", "2:17-20"), ranges());
-  }
-
-  @Test
-  void aRestoredClusterNeverTakesTheBackupOfOneThatLives() throws IOException {
-    Node old = new Node(1, "a").leads();
-    run(3, old);
-    Node copy = old.successor("b");
-    run(3, old, copy);
-    run(60, copy);
-    assertEquals(List.of(), copy.claims);
-    assertEquals(List.of("1:1-6"), ranges());
+    assertEquals(List.of("1:1-3", "2:2-20"), ranges());
   }
 
   @Test
@@ -138,11 +127,15 @@ class BackupUploaderTest extends BackupWorld {
   }
 
   @Test
-  void aClusterThatHasLostEntriesBeginsATimeline() throws IOException {
+  void aClusterThatHasLostEntriesBeginsATimelineOnlyAfterAClaim() throws IOException {
     Node old = new Node(1, "a").leads();
     run(50, old);
-    run(20, new Node(1, "b", old.claims.getFirst()).leads());
-    assertEquals(List.of("1:1-50", "2:17-20"), ranges());
+    Node shorter = new Node(1, "b", old.claims.getFirst()).leads();
+    run(17, shorter);
+    assertTrue(shorter.uploader.isRefused());
+    var _ = shorter.uploader.requestClaim();
+    run(3, shorter);
+    assertEquals(List.of("1:1-50", "2:18-20"), ranges());
   }
 
   @Test
@@ -236,7 +229,7 @@ class BackupUploaderTest extends BackupWorld {
     requests.clear();
     idle(240, nodes);
     // With a read a second by each member and a heartbeat every 5 s, there would be 864.
-    assertEquals(Map.of("GET", 162, "LIST", 4, "PUT", 8), requests);
+    assertEquals(Map.of("GET", 42, "LIST", 4, "PUT", 8), requests);
     for (Node node : nodes) {
       assertEquals(State.HEALTHY, node.state());
       assertEquals(1, node.uploader.status().ageSeconds());
@@ -251,7 +244,7 @@ class BackupUploaderTest extends BackupWorld {
     requests.clear();
     idle(240, member);
     // With a read a second and a heartbeat every 5 s, there would be 320.
-    assertEquals(Map.of("GET", 134, "LIST", 4, "PUT", 8), requests);
+    assertEquals(Map.of("GET", 14, "LIST", 4, "PUT", 8), requests);
   }
 
   @Test

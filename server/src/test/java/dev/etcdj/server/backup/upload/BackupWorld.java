@@ -50,6 +50,9 @@ abstract class BackupWorld {
   /// The monotonic clock. A node's wall clock is this plus its offset.
   long nowMillis = 1_000_000_000;
 
+  /// Listings of the log omit this object and all later ones.
+  String unlistedFrom = "log0";
+
   /// For the nodes that are made from now on.
   @Nullable Path keyFile;
 
@@ -153,6 +156,8 @@ abstract class BackupWorld {
     String history;
     long applied;
     long bump;
+    long clusterId;
+    boolean knowsWriters;
     long clockOffsetMillis;
     int snapshotBytes = 1;
     int mostListed;
@@ -169,6 +174,7 @@ abstract class BackupWorld {
     Node(long id, String history, TimelineClaim... claims) throws IOException {
       this.id = id;
       this.history = history;
+      this.clusterId = history.hashCode();
       this.claims = List.of(claims);
       var seams =
           new BackupUploader.Seams(
@@ -190,6 +196,7 @@ abstract class BackupWorld {
       Node next = new Node(id, history, claims.toArray(TimelineClaim[]::new));
       next.isLeader = isLeader;
       next.applied = applied;
+      next.clusterId = clusterId;
       next.clockOffsetMillis = clockOffsetMillis;
       for (long index = applied - walEntries + 1; index <= applied; index++) {
         next.uploader.recovered(entry(index), index == applied ? revision() : 0);
@@ -197,10 +204,11 @@ abstract class BackupWorld {
       return next;
     }
 
-    /// Returns a cluster that was restored from this one's backup.
+    /// Returns another cluster, for which the operator has claimed the backup.
     Node successor(String otherHistory) throws IOException {
-      return new Node(1, otherHistory, TimelineClaim.successor(claims.getFirst().timelineId()))
-          .leads();
+      Node next = new Node(1, otherHistory).leads();
+      var _ = next.uploader.requestClaim();
+      return next;
     }
 
     long wallMillis() {
@@ -232,6 +240,16 @@ abstract class BackupWorld {
     @Override
     public long revision() {
       return applied + bump;
+    }
+
+    @Override
+    public long clusterId() {
+      return clusterId;
+    }
+
+    @Override
+    public boolean knows(long memberId) {
+      return knowsWriters;
     }
 
     @Override
@@ -309,6 +327,7 @@ abstract class BackupWorld {
     public List<String> list(String folder, String after, int limit) throws IOException {
       List<String> names =
           reach("LIST").subMap(folder + "/" + after, false, folder + "0", false).keySet().stream()
+              .filter(name -> !folder.equals("log") || name.compareTo(unlistedFrom) < 0)
               .map(name -> name.substring(folder.length() + 1))
               .limit(limit)
               .toList();

@@ -2,7 +2,6 @@ package dev.etcdj.simulation.disaster;
 
 import static dev.etcdj.simulation.disaster.PodWorld.SECOND;
 
-import dev.etcdj.server.backup.archive.BackupPoint;
 import java.util.SplittableRandom;
 
 /// What follows a take-over if the operator of the old site does what its logs say: on some members
@@ -92,8 +91,7 @@ final class AdviceScenario {
     restored.wanted().forEach(Pod::delete);
     old.count("returns to a replaced site");
     old.fences.watch(null);
-    BackupPoint end = old.page.lastRange(old.settings.share()).end();
-    var _ = old.page.restoreTheCluster(end.revision(), end.timeline(), false);
+    var _ = old.page.restoreTheCluster(0, 0, false);
     old.await("the old site does not serve after a restore", old::isSettled);
   }
 }

@@ -44,8 +44,8 @@ final class ClusterChecks {
   /// When the cluster was first whole after the last recovery.
   private long settledNanos;
 
-  /// All members are empty and run without auto-join. As in etcd they form an empty cluster,
-  /// whatever was there before, so the client stays away.
+  /// All members are empty and run without auto-join. They form the first cluster, and the client
+  /// stays away until it is whole.
   boolean isBootstrapping;
 
   /// The members run as two clusters, which both serve until one hears of the other.

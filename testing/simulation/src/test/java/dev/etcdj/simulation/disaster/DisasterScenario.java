@@ -6,7 +6,6 @@ import static dev.etcdj.simulation.disaster.PodWorld.SECOND;
 
 import dev.etcdj.server.autojoin.Advice;
 import dev.etcdj.server.backup.archive.Backup;
-import dev.etcdj.server.backup.archive.BackupPoint;
 import dev.etcdj.server.backup.upload.BackupHealth;
 import dev.etcdj.server.durable.joinfiles.OperatorRequest;
 import dev.etcdj.simulation.disaster.Share.Fault;
@@ -113,12 +112,13 @@ final class DisasterScenario {
         recover(true);
         world.happened("losses of all volumes", world.size);
         world.wanted().forEach(DisasterScenario::loseMachine);
-        if (random.nextBoolean()) {
-          world.count("empty clusters beside a backup");
-          bootstrap(world.size);
+        if (world.page.lastRange(share()).end().revision() > 1 && random.nextBoolean()) {
+          world.count("empty members beside a backup");
+          world.grow(world.size);
+          world.await(
+              "empty members keep running", () -> world.wanted().stream().noneMatch(p -> p.exists));
         }
-        BackupPoint end = world.page.lastRange(share()).end();
-        var _ = world.page.restoreTheCluster(end.revision(), end.timeline(), false);
+        var _ = world.page.restoreTheCluster(0, 0, false);
       }
       default -> {
         runFaults(8);

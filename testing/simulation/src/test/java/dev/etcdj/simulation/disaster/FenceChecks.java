@@ -4,6 +4,7 @@ import static dev.etcdj.simulation.disaster.PodWorld.SECOND;
 
 import dev.etcdj.server.backup.upload.TakeOverCheck;
 import dev.etcdj.server.durable.Fence;
+import dev.etcdj.server.durable.RecoveryRevision;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Map;
@@ -21,6 +22,9 @@ final class FenceChecks {
   /// For each replaced cluster, the revision of the last take-over. A recovery keeps a cluster's
   /// ID, and goes above that revision.
   private final Map<Long, Long> replacedBelow = new HashMap<>();
+
+  /// The IDs of the clusters that a claim has replaced.
+  private final Set<Long> claimedFrom = new HashSet<>();
 
   /// The data of the members that have exited with a proof.
   private final Set<Volume.Data> marked = new HashSet<>();
@@ -61,8 +65,19 @@ final class FenceChecks {
 
   /// Call it before the restored cluster [#exists].
   void tookOver(long revision) {
-    clusters.forEach(id -> replacedBelow.put(id, revision));
+    clusters.forEach(id -> replacedBelow.merge(id, revision, Math::max));
     recovered.clear();
+  }
+
+  /// The operator lets the cluster of this process replace every other one, whatever its revision.
+  void claimed(PodProcess process) {
+    long revision = process.core.machine().state().revision();
+    claimedFrom.addAll(clusters);
+    claimedFrom.remove(process.data.clusterId);
+    if (revision >= RecoveryRevision.BUMP) {
+      // The same cluster ID from before a recovery. No run has this many writes.
+      replacedBelow.merge(process.data.clusterId, revision - 10_000, Math::max);
+    }
   }
 
   void recovered(Volume.Data data) {
@@ -80,7 +95,8 @@ final class FenceChecks {
       long revision = process.core.machine().state().revision();
       process.world.happened("members fenced by the backup", process.pod);
       process.world.require(
-          revision < replacedBelow.getOrDefault(process.data.clusterId, 0L),
+          revision < replacedBelow.getOrDefault(process.data.clusterId, 0L)
+              || claimedFrom.contains(process.data.clusterId),
           Rule.NO_FALSE_FENCE,
           () -> "%s is fenced at revision %d by %s".formatted(process.pod, revision, proof));
     }

@@ -4,8 +4,11 @@ import dev.etcdj.server.autojoin.JoinBackup;
 import dev.etcdj.server.backup.archive.Backup;
 import dev.etcdj.server.backup.archive.BackupRevisions;
 import dev.etcdj.server.backup.archive.FoundingRestore;
+import dev.etcdj.server.backup.archive.TakeOver;
+import dev.etcdj.server.backup.archive.TimelineClaim;
 import dev.etcdj.server.backup.archive.UnreachableTargetException;
 import dev.etcdj.server.config.ServerConfig;
+import dev.etcdj.server.durable.InitialCluster;
 import dev.etcdj.server.durable.StartException;
 import java.io.IOException;
 
@@ -27,8 +30,10 @@ record FoundingBackup(PodProcess process, Share share) implements JoinBackup {
     } catch (UnreachableTargetException e) {
       throw new IOException(e.getMessage() + "; run `etcdutl-j backup restore --revision`", e);
     }
-    plan.reserve(backup);
-    restore.install(pod, founding, plan.newRevision(), plan.claim());
+    InitialCluster cluster = InitialCluster.of(founding);
+    pod.world.fences.tookOver(plan.newRevision());
+    TimelineClaim claim = TakeOver.record(backup, plan.newRevision(), cluster.clusterId());
+    restore.install(pod, cluster, plan.newRevision(), claim);
     pod.world.checks.restored(pod, "restores by the founder", restore);
   }
 

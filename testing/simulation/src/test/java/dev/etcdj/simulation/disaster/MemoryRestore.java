@@ -12,7 +12,6 @@ import dev.etcdj.server.backup.archive.RestorePlan;
 import dev.etcdj.server.backup.archive.RestoreTarget;
 import dev.etcdj.server.backup.archive.SnapshotManifest;
 import dev.etcdj.server.backup.archive.TimelineClaim;
-import dev.etcdj.server.config.ServerConfig;
 import dev.etcdj.server.durable.InitialCluster;
 import dev.etcdj.server.durable.OfflineKeys;
 import dev.etcdj.server.durable.RestoredDataDir;
@@ -76,14 +75,12 @@ final class MemoryRestore implements RestorePlan.Sink {
 
   /// Makes the result the pod's data directory in one step, as the rename of `restoring` does.
   ///
-  /// @param founding lists the restored members
-  void install(Pod pod, ServerConfig founding, long newRevision, TimelineClaim claim)
+  void install(Pod pod, InitialCluster cluster, long newRevision, TimelineClaim claim)
       throws StartException {
     Volume volume = pod.volume;
     if (volume.files.exists(Volume.DIR.snap().getParent())) {
       throw new StartException("the data directory holds a member");
     }
-    InitialCluster cluster = InitialCluster.of(founding);
     RestoredDataDir.resetCluster(backend, cluster.members(), newRevision - revision);
     new DemandingCommit(backend, backend::doWork).run();
     Volume.Data data = new Volume.Data(disk, state);

@@ -243,7 +243,8 @@ final class Operator {
     }
   }
 
-  /// Runs `backup verify`, and `backup restore --revision` for the last state that it lists.
+  /// Runs `backup verify`, and `backup restore --take-over --revision` for the last state that it
+  /// lists.
   private void restoreOlderState(Pod founder, Share share) {
     if (founder.data() != null || world.wanted().stream().anyMatch(pod -> pod.data() != null)) {
       return;
@@ -260,8 +261,15 @@ final class Operator {
             share,
             end.revision(),
             end.timeline(),
-            false,
+            true,
             "operator restores an older state");
+  }
+
+  /// @param failure null if the command has succeeded
+  private void readClaimFailure(Throwable failure, Share share) {
+    if (failure != null && failure.getMessage().contains(share + " is ")) {
+      world.time.after(SECOND, () -> repairStore(share));
+    }
   }
 
   /// Runs `etcdctl-j backup status` on all members.
@@ -280,7 +288,13 @@ final class Operator {
           () -> pod + " says " + health);
       if (remedy.contains("backup claim")) {
         world.happened("operator claims a backup", pod + ": " + health.reason());
-        var _ = pod.process.backup.uploader.requestClaim();
+        world.fences.claimed(pod.process);
+        var _ =
+            pod.process
+                .backup
+                .uploader
+                .requestClaim()
+                .whenComplete((_, failure) -> readClaimFailure(failure, share));
       } else if (remedy.contains("--backup-url of its own")
           || remedy.contains("another --backup-url")) {
         world.note(pod + " says: " + health.reason());

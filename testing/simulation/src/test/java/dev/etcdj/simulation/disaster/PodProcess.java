@@ -35,6 +35,7 @@ import dev.etcdj.simulation.disk.Disk;
 import dev.etcdj.simulation.world.Timeline;
 import dev.etcdj.wal.Wal;
 import dev.etcdj.wal.WalConfig;
+import java.io.IOException;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.SplittableRandom;
@@ -183,8 +184,12 @@ final class PodProcess implements AutoJoin.Host {
       if (peer != null) {
         SecondClusterCheck.requireNoPartRuns(listed, peer.membership().members());
       }
+      boolean isBegun = peer != null && peer.data().clusterId == listed.clusterId();
+      if (!isBegun && BackupRevisions.hasWrites(pod.settings.share().open(this))) {
+        throw SecondClusterCheck.besideBackup();
+      }
       open(new StartPlan(pod.config, listed));
-    } catch (StartException refused) {
+    } catch (StartException | IOException refused) {
       world.happened("second clusters refused", pod);
       pod.stop();
     }
@@ -245,12 +250,13 @@ final class PodProcess implements AutoJoin.Host {
     Share share = pod.settings.share();
     // The store may fail, and the process may end, at any time during the calls.
     world.checks.recoversQuorum(pod);
-    world.fences.recovered(data);
     long revision =
         share == null
             ? RecoveryRevision.above(known, pod.clock.millis())
             : BackupRevisions.raise(share.open(this), known, pod.clock);
     world.checks.recovered();
+    world.fences.tookOver(revision);
+    world.fences.recovered(data);
     return revision;
   }
 

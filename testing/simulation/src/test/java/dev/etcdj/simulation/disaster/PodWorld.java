@@ -59,6 +59,9 @@ final class PodWorld {
   /// While false, all requests of this site to an object store fail.
   boolean reachesStore = true;
 
+  /// The backup of which this site is a copy, or null.
+  Share copyOf;
+
   /// Since when the members can read in the backup that they were replaced.
   long provenSinceNanos = Long.MAX_VALUE;
 

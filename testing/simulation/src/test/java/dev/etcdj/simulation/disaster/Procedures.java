@@ -6,10 +6,11 @@ import dev.etcdj.raft.confchange.ConfChange;
 import dev.etcdj.raft.log.Bytes;
 import dev.etcdj.server.backup.archive.Backup;
 import dev.etcdj.server.backup.archive.BackupPoint;
-import dev.etcdj.server.backup.archive.BackupRestore;
 import dev.etcdj.server.backup.archive.BackupVerification;
+import dev.etcdj.server.backup.archive.CopyIds;
 import dev.etcdj.server.backup.archive.RestoreRevision;
 import dev.etcdj.server.backup.archive.RestoreTarget;
+import dev.etcdj.server.backup.archive.TakeOver;
 import dev.etcdj.server.backup.archive.TimelineClaim;
 import dev.etcdj.server.backup.upload.BackupHealth;
 import dev.etcdj.server.config.ServerConfig;
@@ -30,7 +31,7 @@ import java.util.function.Function;
 final class Procedures {
   private static final long STEP_NANOS = 60 * PodWorld.SECOND;
 
-  /// An election and two uploads. A cluster that waits for silence needs 15 s or more.
+  /// An election and two uploads.
   private static final long AT_ONCE_NANOS = 10 * PodWorld.SECOND;
 
   private final PodWorld world;
@@ -57,6 +58,7 @@ final class Procedures {
 
   /// "Restore the cluster".
   ///
+  /// @param revision 0 for a command without `--revision`
   /// @param forgetsOthers the operator sets only the first member's data aside
   /// @return the restored state
   Write restoreTheCluster(long revision, long timeline, boolean forgetsOthers) {
@@ -80,28 +82,74 @@ final class Procedures {
 
   /// Runs `etcdutl-j backup restore` for a state that `backup verify` has listed.
   ///
-  /// @param takesOver whether the command has `--take-over`
+  /// @param revision 0 for a command without `--revision`
+  /// @param takesOver whether the command has `--take-over` or `--copy`
   Write restore(
       Pod pod, Share share, long revision, long timeline, boolean takesOver, String kind) {
-    RestoreTarget target = new RestoreTarget(RestoreTarget.Unit.REVISION, revision, timeline);
+    RestoreTarget target =
+        revision == 0
+            ? newest(share)
+            : new RestoreTarget(RestoreTarget.Unit.REVISION, revision, timeline);
     return restore(pod, share, target, takesOver, kind, token -> alone(pod, token));
   }
 
+  /// If damage hides the newest state, the command names the last one that it can reach.
+  private RestoreTarget newest(Share share) {
+    world.count("restores with the fewest flags");
+    return RestoreTarget.at(lastRange(share).end());
+  }
+
   /// Restores each listed member with `--take-over`, and starts it before it turns to the next.
+  ///
+  /// @param point null for commands without `--revision`
   void restoreHostByHost(BackupPoint point) {
+    Share share = world.settings.share();
     world.checks.dataReturns();
     for (Pod pod : world.wanted()) {
+      RestoreTarget target = point == null ? newest(share) : RestoreTarget.at(point);
+      if (point == null && isRefused(pod, target)) {
+        startEmpty(pod);
+        continue;
+      }
       var _ =
           restore(
               pod,
-              world.settings.share(),
-              RestoreTarget.at(point),
+              share,
+              target,
               true,
               "members restored host by host",
               token -> pod.configure(world.settings.withToken(token)));
       pod.start();
       world.runFor(world.random.nextLong(15 * PodWorld.SECOND));
     }
+  }
+
+  private boolean isRefused(Pod pod, RestoreTarget newest) {
+    try {
+      RestoreRevision.requireNoOtherMajority(
+          world.settings.share().open(null),
+          InitialCluster.of(pod.configure(world.settings)),
+          newest);
+      return false;
+    } catch (IOException refusal) {
+      world.happened("late restores refused", refusal.getMessage());
+      return true;
+    } catch (StartException e) {
+      throw world.fail(e);
+    }
+  }
+
+  /// Starts the member with `--initial-cluster-state=existing`, so it takes its ID from a peer.
+  private void startEmpty(Pod pod) {
+    Pod first = world.pods.getFirst();
+    long id =
+        first.membership().members().stream()
+            .filter(member -> member.peerUrls().contains(Pod.url(pod.index)))
+            .findFirst()
+            .orElseThrow()
+            .id();
+    pod.added = new InitialCluster(id, first.data().clusterId, List.of());
+    pod.start();
   }
 
   /// @param settings gives the restored member's for a cluster token
@@ -114,21 +162,23 @@ final class Procedures {
       Function<String, ServerConfig> settings) {
     Backup backup = share.open(null);
     try {
+      long writesBefore = share.writeRequests;
       MemoryRestore restore = new MemoryRestore(world, backup, target);
       BackupPoint point = restore.restored.point();
+      InitialCluster listed = InitialCluster.of(settings.apply("etcd"));
       long raised =
-          RestoreRevision.choose(
-              backup, InitialCluster.of(settings.apply("etcd")), point, pod.clock.millis(), true);
-      ServerConfig founding = settings.apply("etcd-" + raised);
-      TimelineClaim claim =
-          new BackupRestore(backup, target)
-              .takingOver(true)
-              .fencing(takesOver)
-              .succeed(raised, InitialCluster.of(founding).clusterId());
+          takesOver
+              ? RestoreRevision.ofTakeOver(backup, listed, point, pod.clock.millis())
+              : RestoreRevision.ofCopy(backup, listed, point, pod.clock.millis());
+      InitialCluster cluster = InitialCluster.of(settings.apply("etcd-" + raised));
       if (takesOver) {
         world.fences.tookOver(raised);
+        restore.install(pod, cluster, raised, TakeOver.record(backup, raised, cluster.clusterId()));
+      } else {
+        world.copyOf = share;
+        restore.install(pod, CopyIds.mark(cluster), raised, TimelineClaim.NONE);
+        world.require(share.writeRequests == writesBefore, Rule.COPY, () -> "its restore does");
       }
-      restore.install(pod, founding, raised, claim);
       world.operator.acted();
       world.checks.restored(pod, kind, restore);
       return restore.state;
@@ -173,7 +223,7 @@ final class Procedures {
   }
 
   private void continueAlone(Pod survivor) {
-    QuorumRecovery.request(survivor.volume.files, Volume.DIR, 0, false);
+    QuorumRecovery.request(survivor.volume.files, Volume.DIR, 0);
     start(survivor);
     letTheOthersJoin(survivor);
   }

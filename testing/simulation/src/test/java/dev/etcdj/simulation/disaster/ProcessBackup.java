@@ -42,7 +42,7 @@ final class ProcessBackup implements BackupSource {
                 process.pod.clock,
                 process.random::nextLong,
                 process::execute));
-    this.checked = uploader.obeyTakeOvers(process.core.fence(), process.data.clusterId);
+    this.checked = uploader.obeyTakeOvers(process.core.fence());
     long storeBytes = machine.state().backend().sizeInUseBytes();
     ContinuousBackup.follow(uploader, log, storeBytes, machine.applyLoop(), this::revision);
     var _ = machine.timers().every(BackupUploader.TICK_NANOS, uploader::tick);
@@ -91,6 +91,17 @@ final class ProcessBackup implements BackupSource {
   @Override
   public long revision() {
     return machine.state().revision();
+  }
+
+  @Override
+  public long clusterId() {
+    return machine.membership().clusterId();
+  }
+
+  @Override
+  public boolean knows(long memberId) {
+    return machine.membership().member(memberId) != null
+        || machine.membership().isRemoved(memberId);
   }
 
   @Override

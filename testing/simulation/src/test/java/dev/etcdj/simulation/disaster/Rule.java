@@ -1,6 +1,6 @@
 package dev.etcdj.simulation.disaster;
 
-/// The names of the checks for the six rules of recovery, and for the three of the fence.
+/// The names of the checks for the six rules of recovery, and for the four of the fence.
 public final class Rule {
   public static final String DELETES = "nothing is deleted without a durable replacement";
   public static final String HEALTH = "a healthy backup can be restored";
@@ -11,6 +11,7 @@ public final class Rule {
   public static final String STAYS_OUT = "a replaced member acknowledges no write";
   public static final String ONE_CLUSTER = "a site with proof of a take-over is no second cluster";
   public static final String NO_FALSE_FENCE = "only a take-over fences a cluster";
+  public static final String COPY = "a copy never writes to the original's backup";
 
   private Rule() {}
 }

@@ -53,6 +53,8 @@ final class Share {
   /// When an object was last lost or replaced behind the members' backs, or [#INTACT].
   long damagedNanos = INTACT;
 
+  long writeRequests;
+
   Share(PodWorld world, String name) {
     this.world = world;
     this.name = name;
@@ -171,11 +173,13 @@ final class Share {
 
     /// Has `effect` happen at some moment of the request.
     private <T> T request(boolean writes, Supplier<T> effect) throws IOException {
+      writeRequests += writes ? 1 : 0;
       if (writeFaults == null) {
         return effect.get();
       }
       if (caller != null) {
         caller.requireAlive();
+        world.require(!writes || caller.world.copyOf != Share.this, Rule.COPY, caller.pod::state);
         if (!caller.world.reachesStore || !caller.pod.reachesStore) {
           throw new IOException(name + " cannot be reached");
         }

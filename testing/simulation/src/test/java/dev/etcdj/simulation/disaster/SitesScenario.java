@@ -3,7 +3,6 @@ package dev.etcdj.simulation.disaster;
 import static dev.etcdj.simulation.disaster.PodWorld.SECOND;
 
 import dev.etcdj.server.backup.archive.Backup;
-import dev.etcdj.server.backup.archive.BackupPoint;
 import dev.etcdj.server.backup.archive.TimelineClaim;
 import dev.etcdj.server.backup.upload.BackupHealth;
 import dev.etcdj.server.durable.QuorumRecovery;
@@ -11,8 +10,9 @@ import java.util.List;
 import java.util.SplittableRandom;
 
 /// The end of a run, which begins with a cluster and a backup that work. A drill may run beside the
-/// cluster. Then the cluster is replaced, by a restore at another site or by a recovery of one
-/// member, and it returns at any moment: before, during or after that, or it has never stopped.
+/// cluster. Then the cluster is replaced, by a restore at another site, by auto-join there, or by
+/// a recovery of one member, and it returns at any moment: before, during or after that, or it has
+/// never stopped.
 final class SitesScenario {
   private final PodWorld old;
   private final SplittableRandom random;
@@ -29,8 +29,12 @@ final class SitesScenario {
     if (!ownsBackup()) {
       return;
     }
-    boolean keepsBackup = random.nextInt(3) != 0 || drill();
-    if (keepsBackup && !old.hasAutoJoin && old.size > 1 && random.nextBoolean()) {
+    if (random.nextInt(3) == 0) {
+      drill();
+    }
+    if (random.nextInt(6) == 0) {
+      installElsewhere();
+    } else if (!old.hasAutoJoin && old.size > 1 && random.nextBoolean()) {
       recoverOneMember();
     } else if (random.nextBoolean()) {
       followAdvice();
@@ -49,19 +53,59 @@ final class SitesScenario {
     return old.wanted().stream().allMatch(pod -> pod.data().claims.contains(owner));
   }
 
-  /// A copy runs with the original's backup URL, against the manual's advice.
-  ///
-  /// @return false if it has taken the backup, because the original could not upload
-  private boolean drill() {
+  /// A copy runs with the original's backup URL. The original may be cut off from the store for so
+  /// long that it misses its heartbeat. The operator claims the backup for the copy, or does what
+  /// its status says.
+  private void drill() {
     PodWorld copy = restoreElsewhere(false, "drills");
-    disturb(old, 8);
+    if (random.nextBoolean()) {
+      old.count("drills beside an unreachable backup");
+      old.reachesStore = false;
+      old.runFor(random.nextLong(50 * SECOND));
+    } else {
+      disturb(old, 8);
+    }
+    if (random.nextBoolean()) {
+      copy.operator.readBackupStatus();
+    }
+    for (Pod pod : copy.wanted()) {
+      if (pod.serves()) {
+        old.count("claims by a copy");
+        var _ = pod.process.backup.uploader.requestClaim();
+      }
+    }
+    old.runFor(random.nextLong(4 * SECOND));
+    old.reachesStore = true;
     // The original checks its backup at least once, at its start or after a period.
     old.anyPod().crash();
     old.runFor(random.nextLong(8 * SECOND));
     stop(copy);
-    old.await("the cluster does not serve after a drill", old::isSettled);
-    return copy.pods.getFirst().data().claims.stream()
-        .noneMatch(claim -> claim.kind() == TimelineClaim.Kind.OWNER);
+    old.await(
+        "the cluster is not backed up after a drill", () -> old.isSettled() && isBackedUp(old));
+  }
+
+  /// Empty members with auto-join get the same backup URL, and nobody runs a command. They must
+  /// leave a cluster alone that uploads, and replace one that does not.
+  private void installElsewhere() {
+    PodWorld site = old.newSite();
+    site.settings = old.settings.withListed(1);
+    if (old.backupChecks.hasClockJumped()) {
+      stop(old);
+    }
+    site.grow(1);
+    old.runFor(random.nextLong(12 * SECOND));
+    Pod founder = site.pods.getFirst();
+    if (old.pods.getFirst().exists) {
+      old.count("founders beside a cluster that uploads");
+      old.require(founder.data() == null, Rule.NO_FALSE_FENCE, founder::state);
+    }
+    stop(old);
+    old.await("the founder does not restore the backup", founder::serves);
+    old.count("sites replaced by auto-join");
+    old.provenSinceNanos = old.time.now();
+    old.wanted().forEach(Pod::start);
+    old.await("a replaced member keeps running", () -> isOut(old.wanted()));
+    old.await("the founder is not backed up", () -> isBackedUp(site));
   }
 
   private void takeOver() {
@@ -122,11 +166,13 @@ final class SitesScenario {
   }
 
   private void restoreHostByHost() {
+    // A slow upload that ends between two restores could damage the state of the first.
+    old.runFor(8 * SECOND);
     PodWorld site = old.newSite();
     site.settings = old.settings.withListed(3);
     site.hasAutoJoin = old.hasAutoJoin;
     site.size = 3;
-    site.page.restoreHostByHost(old.page.lastRange(share).end());
+    site.page.restoreHostByHost(random.nextBoolean() ? old.page.lastRange(share).end() : null);
     old.await("the members that were restored one by one are not one cluster", site::isSettled);
   }
 
@@ -140,7 +186,7 @@ final class SitesScenario {
     stop(old);
     others.forEach(pod -> old.time.after(random.nextLong(4 * SECOND), pod::start));
     old.runFor(random.nextLong(2 * SECOND));
-    QuorumRecovery.request(survivor.volume.files, Volume.DIR, 0, false);
+    QuorumRecovery.request(survivor.volume.files, Volume.DIR, 0);
     survivor.start();
     old.await("a removed member keeps running", () -> isOut(others));
     old.await("the recovered member does not serve", survivor::serves);
@@ -176,10 +222,7 @@ final class SitesScenario {
     PodWorld site = old.newSite();
     site.settings = old.settings.withListed(random.nextInt(4) == 0 ? 2 : 1);
     site.grow(site.settings.listed());
-    BackupPoint end = old.page.lastRange(share).end();
-    var _ =
-        site.page.restore(
-            site.pods.getFirst(), share, end.revision(), end.timeline(), takesOver, kind);
+    var _ = site.page.restore(site.pods.getFirst(), share, 0, 0, takesOver, kind);
     return site;
   }
 

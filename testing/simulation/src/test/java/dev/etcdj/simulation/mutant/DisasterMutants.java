@@ -53,9 +53,9 @@ final class DisasterMutants {
               "true"),
           Mutant.ofRule(
               Rule.ADVICE,
-              "disaster: members bootstrap beside a recovered one",
-              SERVER + "durable/SecondClusterCheck.java",
-              "!running.isEmpty()",
+              "disaster: members bootstrap beside their backup",
+              SERVER + "backup/archive/BackupRevisions.java",
+              "highest(backup) > 1",
               "false"),
           Mutant.ofRule(
               Rule.EXITS,
@@ -67,7 +67,7 @@ final class DisasterMutants {
               Rule.EXITS,
               "disaster: the advised claim of a backup has no effect",
               UPLOADER,
-              "ownership.claim(head);",
+              "claimedTimelineId = head.timelineId();",
               ""),
           Mutant.ofRule(
               Rule.STAYS_OUT,
@@ -83,10 +83,16 @@ final class DisasterMutants {
               ""),
           Mutant.ofRule(
               Rule.NO_FALSE_FENCE,
-              "disaster: a drill fences the cluster",
-              SERVER + "backup/archive/BackupRestore.java",
-              "if (fences) {",
-              "if (takesOver) {"));
+              "disaster: a founder replaces a cluster that uploads",
+              SERVER + "backup/archive/FoundingRestore.java",
+              "requireNoRecentUpload(head, nowMillis);",
+              ""),
+          Mutant.ofRule(
+              Rule.COPY,
+              "disaster: a copy claims the original's backup",
+              UPLOADER,
+              "head.timelineId() && !ownership.isCopy()",
+              "head.timelineId()"));
 
   private DisasterMutants() {}
 }
