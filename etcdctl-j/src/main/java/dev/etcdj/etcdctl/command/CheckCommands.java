@@ -51,7 +51,7 @@ public final class CheckCommands {
           try (PutLoad load = new PutLoad(session, prefix, 256, 1024, pace.clients())) {
             result = atPace(load, pace, interrupted);
           } catch (InterruptedException e) {
-            throw interrupted();
+            throw Failure.interrupted();
           }
           tidy(arguments, session);
           if (!passed(result, pace, session.console())) {
@@ -150,7 +150,7 @@ public final class CheckCommands {
             }
             result = load.finish();
           } catch (InterruptedException e) {
-            throw interrupted();
+            throw Failure.interrupted();
           }
           double used = memory.bytes("after") - before;
           tidy(arguments, session);
@@ -238,10 +238,5 @@ public final class CheckCommands {
         console.line("Defragmented " + GoText.quote(endpoint));
       }
     }
-  }
-
-  private static Failure interrupted() {
-    Thread.currentThread().interrupt();
-    return new Failure(Failure.INTERRUPTED, "interrupted");
   }
 }

@@ -67,8 +67,7 @@ public final class DelCommand {
     try {
       Thread.sleep(SECOND_THOUGHTS);
     } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      throw new Failure(Failure.INTERRUPTED, "interrupted");
+      throw Failure.interrupted();
     }
   }
 }

@@ -72,8 +72,7 @@ public final class LockCommand {
     } catch (IOException e) {
       throw new Failure(Failure.ERROR, ChildProcess.startError(program.getFirst(), e));
     } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      throw new Failure(Failure.INTERRUPTED, "interrupted");
+      throw Failure.interrupted();
     }
   }
 }

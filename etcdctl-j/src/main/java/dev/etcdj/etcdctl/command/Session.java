@@ -244,8 +244,7 @@ public final class Session implements AutoCloseable {
       }
       throw new IllegalStateException(e.getCause());
     } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      throw new Failure(Failure.INTERRUPTED, "interrupted");
+      throw Failure.interrupted();
     }
   }
 

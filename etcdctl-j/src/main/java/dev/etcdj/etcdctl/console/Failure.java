@@ -48,6 +48,12 @@ public final class Failure extends RuntimeException {
     }
   }
 
+  /// Returns what ends a command whose wait was interrupted, and interrupts the thread again.
+  public static Failure interrupted() {
+    Thread.currentThread().interrupt();
+    return new Failure(INTERRUPTED, "interrupted");
+  }
+
   /// Status that the process ends with.
   public int exitCode() {
     return exitCode;

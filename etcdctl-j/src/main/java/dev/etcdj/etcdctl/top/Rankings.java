@@ -95,8 +95,7 @@ public final class Rankings {
       }
       writes = watch.take(limit);
     } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      throw new Failure(Failure.INTERRUPTED, "interrupted");
+      throw Failure.interrupted();
     }
     TopResponse.Builder response =
         TopResponse.newBuilder()
