@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 /// field without a value is left out, and `<`, `>` and `&` inside texts are escaped. The console
 /// gets the document up to each key or value, so that it is never whole in memory.
 final class GoJson {
-  private static final List<Object> EMPTY = List.of(0L, 0, false, "", ByteString.EMPTY, List.of());
+  private static final List<Object> EMPTY = List.of(0L, false, "", ByteString.EMPTY, List.of());
 
   private final StringWriter text = new StringWriter();
   private final JsonWriter writer = new JsonWriter(text);
@@ -66,6 +66,13 @@ final class GoJson {
     }
   }
 
+  /// The same without boxing a zero, of which a large range has many.
+  void optional(String name, long value) {
+    if (value != 0) {
+      field(name, value);
+    }
+  }
+
   private void write(@Nullable String name, @Nullable Object value) {
     try {
       if (name != null) {
@@ -79,7 +86,9 @@ final class GoJson {
 
   /// A switch over types would link for several milliseconds at each start.
   private void value(@Nullable Object value) throws IOException {
-    if (value instanceof Number number) {
+    if (value instanceof Long number) {
+      writer.value(number.longValue());
+    } else if (value instanceof Number number) {
       writer.value(number);
     } else if (value instanceof ByteString bytes) {
       // Base64 needs no escapes, so only its quotes go through the text.
