@@ -17,7 +17,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /// A file of settings in YAML or JSON. A setting stands under etcd's key or under the name of its
-/// flag, and upper and lower case are the same. As in etcd, an unknown key is no error.
+/// flag, and upper and lower case are the same. As in etcd, an unknown key is no error, unless it
+/// seems to mean one of the [SafetySettings].
 ///
 /// @param given of two values for one setting, the later one counts
 /// @param warnings a sentence for each part of the file that may not mean what its author thinks
@@ -26,6 +27,9 @@ record ConfigFile(List<Given<?>> given, List<String> warnings) {
 
   /// A duration below this that is given without a unit was probably meant in another unit.
   private static final long DOUBTFUL_NANOS = 1_000_000;
+
+  /// The same for a retention, which is days long, and so a large number also in seconds.
+  private static final long DOUBTFUL_RETENTION_NANOS = 1_000_000_000;
 
   /// Besides URLs: the keys for which etcd takes this value to mean the default.
   private static final Map<String, String> MEANS_DEFAULT =
@@ -39,7 +43,10 @@ record ConfigFile(List<Given<?>> given, List<String> warnings) {
       throw wrongKind(content, "settings", "object");
     }
     List<Given<?>> given = new ArrayList<>();
-    List<String> warnings = new ArrayList<>(document.losses());
+    List<String> warnings = new ArrayList<>();
+    for (YamlDocument.Loss loss : document.losses()) {
+      warnings.add(tolerate(loss.sentence(), loss.keys()));
+    }
     List<Setting<?>> settings = settings(content);
     for (Setting<?> flag : settings) {
       Object value = flag.key().isEmpty() ? null : find(content, flag.key());
@@ -52,17 +59,29 @@ record ConfigFile(List<Given<?>> given, List<String> warnings) {
           && value instanceof Plain
           && setting.value() instanceof Long nanos
           && nanos > 0
-          && nanos < DOUBTFUL_NANOS) {
-        warnings.add(
-            "\"%s\" is %d nanoseconds: add a unit, as in %dms".formatted(flag.key(), nanos, nanos));
+          && nanos < (SafetySettings.includes(flag) ? DOUBTFUL_RETENTION_NANOS : DOUBTFUL_NANOS)) {
+        String example = SafetySettings.includes(flag) ? flag.byDefault() : nanos + "ms";
+        String doubt =
+            "\"%s\" is %d nanoseconds: add a unit, as in %s".formatted(flag.key(), nanos, example);
+        warnings.add(tolerate(doubt, List.of(flag.key())));
       }
     }
     List<String> known =
         settings.stream().map(flag -> flag.key().isEmpty() ? flag.name() : flag.key()).toList();
-    unknownKeys(content, "", known)
-        .limit(MAX_UNKNOWN_KEYS)
-        .forEach(key -> warnings.add(unknown(key, known)));
+    for (String key : unknownKeys(content, "", known).limit(MAX_UNKNOWN_KEYS).toList()) {
+      warnings.add(unknown(key, known));
+    }
     return new ConfigFile(given, warnings);
+  }
+
+  /// Returns `fault` as a warning.
+  ///
+  /// @throws ConfigException if it concerns one of the [SafetySettings]
+  private static String tolerate(String fault, List<String> keys) throws ConfigException {
+    if (keys.stream().anyMatch(SafetySettings::isMeantBy)) {
+      throw SafetySettings.refusal(fault);
+    }
+    return fault;
   }
 
   /// The settings that the file may hold, once for each of their keys. etcd's current key comes
@@ -107,7 +126,7 @@ record ConfigFile(List<Given<?>> given, List<String> warnings) {
             });
   }
 
-  private static String unknown(String key, List<String> known) {
+  private static String unknown(String key, List<String> known) throws ConfigException {
     String warning = "the key \"%s\" is unknown and ignored".formatted(key);
     if (known.stream().anyMatch(key::equalsIgnoreCase)) {
       return warning + ": write each part between the dots as an object of its own";
@@ -120,7 +139,8 @@ record ConfigFile(List<Given<?>> given, List<String> warnings) {
             .filter(_ -> known.stream().noneMatch(each -> each.endsWith("." + last)))
             .findFirst()
             .or(() -> NearestName.to(key, known));
-    return warning + nearest.map("; did you mean \"%s\"?"::formatted).orElse("");
+    String hint = nearest.map("; did you mean \"%s\"?"::formatted).orElse("");
+    return tolerate(warning + hint, List.of(key, nearest.orElse("")));
   }
 
   private static boolean meansDefault(Setting<?> flag, Object value) {

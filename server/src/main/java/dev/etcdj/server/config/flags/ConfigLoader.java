@@ -124,6 +124,7 @@ public final class ConfigLoader {
     given.addAll(variables.given());
     ServerConfig.Builder settings = ServerConfig.builder();
     settle(settings, given);
+    new SafetySettings(given).requireVariablesUsed(environment);
     for (String name : variables.unknown()) {
       LoggingEventBuilder warning = LOG.atWarn().addKeyValue("environment-variable", name);
       Optional<String> nearest = Environment.nearest(name);
@@ -143,6 +144,9 @@ public final class ConfigLoader {
     ConfigFile content = ConfigFile.read(file);
     given.addAll(content.given());
     settle(settings, given);
+    SafetySettings safety = new SafetySettings(given);
+    safety.requireInFile(flags);
+    safety.requireVariablesUsed(environment);
     LOG.atInfo()
         .addKeyValue("path", file)
         .log(
@@ -206,8 +210,12 @@ public final class ConfigLoader {
     ServerConfig config = settings.build();
     for (Given<?> each : last.values()) {
       if (each.flag().effect().equals(Setting.Effect.FULL) && each.isChange()) {
-        Prerequisites.missing(Flags.currentName(each.flag()), config)
-            .ifPresent(missing -> warnOfNoEffect(each.flag(), "it needs " + missing));
+        Optional<String> missing = Prerequisites.missing(Flags.currentName(each.flag()), config);
+        if (missing.isPresent() && SafetySettings.includes(each.flag())) {
+          throw SafetySettings.refusal(
+              "--%s needs %s".formatted(each.flag().name(), missing.get()));
+        }
+        missing.ifPresent(needed -> warnOfNoEffect(each.flag(), "it needs " + needed));
       }
     }
     Given<?> discovery = last.get(RemovedFlags.DISCOVERY.name());

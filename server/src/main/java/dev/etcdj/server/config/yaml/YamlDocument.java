@@ -66,7 +66,7 @@ public final class YamlDocument {
 
   private final Set<Node> converting = Collections.newSetFromMap(new IdentityHashMap<>());
 
-  private final List<String> losses = new ArrayList<>();
+  private final List<Loss> losses = new ArrayList<>();
 
   /// A scalar without quotes that YAML reads as a number or a boolean. A setting that takes a name
   /// uses the text, so that `007` and `no` stay what they are.
@@ -80,8 +80,12 @@ public final class YamlDocument {
   }
 
   /// @param root maps with sorted keys, lists, strings and [Plain]s; null for no content
-  /// @param losses a sentence for each part of the text that does not count
-  public record Content(@Nullable Object root, List<String> losses) {}
+  public record Content(@Nullable Object root, List<Loss> losses) {}
+
+  /// A part of the text that does not count.
+  ///
+  /// @param keys whose values are lost with it, as far as they can be read
+  public record Loss(String sentence, List<String> keys) {}
 
   private YamlDocument() {}
 
@@ -117,7 +121,9 @@ public final class YamlDocument {
   /// The content of a file in which every part must count.
   public static @Nullable Object readWhole(Path file) throws ConfigException {
     Content content = read(file);
-    require(content.losses().isEmpty(), () -> String.join("; ", content.losses()));
+    require(
+        content.losses().isEmpty(),
+        () -> String.join("; ", content.losses().stream().map(Loss::sentence).toList()));
     return content.root();
   }
 
@@ -140,20 +146,25 @@ public final class YamlDocument {
 
   private Content content(Composer documents) {
     Object root = documents.checkNode() ? value(documents.getNode()) : null;
-    if (hasMore(documents)) {
-      losses.add("only the first YAML document counts: remove the line ---");
+    List<String> keys = new ArrayList<>();
+    if (hasMore(documents, keys)) {
+      losses.add(new Loss("only the first YAML document counts: remove the line ---", keys));
     }
     return new Content(root, List.copyOf(losses));
   }
 
-  private static boolean hasMore(Composer documents) {
+  /// @param keys receives the keys of the further documents
+  private boolean hasMore(Composer documents, List<String> keys) {
     try {
+      boolean more = false;
       while (documents.checkNode()) {
-        if (!(documents.getNode() instanceof ScalarNode node && node.getValue().isEmpty())) {
-          return true;
+        Node node = documents.getNode();
+        more |= !(node instanceof ScalarNode scalar && scalar.getValue().isEmpty());
+        if (node instanceof MappingNode mapping) {
+          mapping.getValue().forEach(entry -> keys.add(String.valueOf(value(entry.getKeyNode()))));
         }
       }
-      return false;
+      return more;
     } catch (YAMLException malformed) {
       // etcd does not parse what follows the first document.
       return true;
@@ -222,7 +233,8 @@ public final class YamlDocument {
         map.put(String.valueOf(key), value);
         Integer earlier = lines.put(String.valueOf(key), line);
         if (earlier != null) {
-          losses.add("\"%s\" is given twice, in lines %d and %d".formatted(key, earlier, line));
+          String twice = "\"%s\" is given twice, in lines %d and %d".formatted(key, earlier, line);
+          losses.add(new Loss(twice, List.of(String.valueOf(key))));
         }
       }
     }

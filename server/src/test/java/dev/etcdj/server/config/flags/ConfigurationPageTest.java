@@ -52,9 +52,13 @@ class ConfigurationPageTest {
       - an unknown key or `ETCD_*` variable, with the nearest known name
       - a key that is given twice (the later one applies), and a second YAML document
       - a flag or variable beside `--config-file`
-      - a setting that needs another one, such as `--backup-retention` without `--backup-url`
+      - a setting that needs another one, such as `--auto-compaction-mode` without `--auto-compaction-retention`
 
-      [`etcdutl-j check --strict`](operating/migration.md#check-first) turns these warnings into an exit status.
+      It refuses to start instead if that would drop one of its own settings that protect data:
+      `--auth-file`, `--audit-log-path`, `--auto-join`, `--prefix-quota-file`, `--backup-url`,
+      `--backup-s3-endpoint`, `--backup-encryption-key-file` and `--backup-retention`.
+
+      [`etcdutl-j check --strict`](operating/migration.md#check-first) turns the warnings into an exit status.
 
       A flag marked *no effect* is accepted, so that etcd's command lines work unchanged, and the
       member logs a warning. A flag marked *refused* stops the start when it is set. The

@@ -17,6 +17,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /// Guarantee: a setting that is ignored causes a warning that says how to make it count.
+/// [SafetySettingsTest] has those that stop the start.
 class SettingWarningsTest {
   @TempDir Path folder;
 
@@ -25,19 +26,19 @@ class SettingWarningsTest {
       delimiter = '|',
       quoteCharacter = '`',
       value = {
-        "backup-uri: s3://b | did you mean \"backup-url\"?",
-        "auth_file: a | did you mean \"auth-file\"?",
-        "--auth-file: a | did you mean \"auth-file\"?",
-        "backup: {url: s3://b} | did you mean \"backup-url\"?",
-        "client-transport-security: {auth-file: a} | did you mean \"auth-file\"?",
+        "wal-dri: a | did you mean \"wal-dir\"?",
+        "data_dir: a | did you mean \"data-dir\"?",
+        "--data-dir: a | did you mean \"data-dir\"?",
+        "log: {level: info} | did you mean \"log-level\"?",
+        "client-transport-security: {data-dir: a} | did you mean \"data-dir\"?",
         "peer-transport-securty: {key-file: a} | mean \"peer-transport-security.key-file\"?",
         "socket-options.reuse-port: true | an object of its own",
         "whatever-this-is: 1 | is unknown and ignored (path",
         "`name: a\nname: b` | \"name\" is given twice, in lines 1 and 2",
-        "`name: a\n---\nauth-file: a` | only the first YAML document counts",
+        "`name: a\n---\ndata-dir: a` | only the first YAML document counts",
         "`name: a\n---\n[` | only the first YAML document counts",
         "leader-fsync-limit: 250 | is 250 nanoseconds: add a unit, as in 250ms",
-        "backup-retention: 1d | it needs --backup-url",
+        "backup-s3-region: r | it needs --backup-url",
         "`backup-url: file:///b\nbackup-s3-region: r` | it needs an s3:// URL in --backup-url",
         "auto-join-insecure: true | it needs --auto-join",
         "auto-compaction-mode: revision | it needs --auto-compaction-retention",
@@ -67,17 +68,16 @@ class SettingWarningsTest {
   void aMisspelledVariableIsNamed() throws Exception {
     assertEquals(
         List.of(
-            "unrecognized environment variable (environment-variable: ETCD_AUTHFILE, did-you-mean:"
-                + " ETCD_AUTH_FILE)"),
-        warnings(Map.of("ETCD_AUTHFILE", "a")));
+            "unrecognized environment variable (environment-variable: ETCD_DATADIR, did-you-mean:"
+                + " ETCD_DATA_DIR)"),
+        warnings(Map.of("ETCD_DATADIR", "a")));
   }
 
   @Test
   void settingsBesideTheFileAreNamed() throws Exception {
-    List<String> warnings =
-        warnings(Map.of("ETCD_BACKUP_URL", "s3://b"), configFile(""), "--auth-file=a");
+    List<String> warnings = warnings(Map.of("ETCD_CERT_FILE", "c"), configFile(""), "--name=a");
     assertEquals(1, warnings.size(), warnings::toString);
-    assertTrue(warnings.getFirst().contains("[--auth-file, ETCD_BACKUP_URL]"), warnings::toString);
+    assertTrue(warnings.getFirst().contains("[--name, ETCD_CERT_FILE]"), warnings::toString);
   }
 
   private String configFile(String yaml) throws Exception {
