@@ -19,6 +19,20 @@ spec:
   selector: {app: etcd-j}
   ports: [{name: client, port: 2379}, {name: peer, port: 2380}]
 ---
+# The ports ask for no login or certificate. So only this namespace reaches the client port, and only members the peer port.
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata:
+  name: etcd-j
+spec:
+  podSelector: {matchLabels: {app: etcd-j}}
+  policyTypes: [Ingress]
+  ingress:
+    - ports: [{port: 2379}]
+      from: [{podSelector: {}}]
+    - ports: [{port: 2380}]
+      from: [{podSelector: {matchLabels: {app: etcd-j}}}]
+---
 # Whoever drains nodes takes one member at a time.
 apiVersion: policy/v1
 kind: PodDisruptionBudget

@@ -95,8 +95,13 @@ spread:
 # Lets a drain evict only one member at a time.
 disruptionBudget: true
 
-# Lets only members connect to the peer port.
+# Lets only members connect to the peer port, and keeps other namespaces from each port that asks for no login or certificate.
 networkPolicy: true
+# The other namespaces that may connect all the same, for example {clients: [shop], metrics: [monitoring]}.
+allowedNamespaces:
+  # With `auth` or client certificates, the client port is open to all.
+  clients: []
+  metrics: []
 
 # The peer port and the domain cannot be changed after the installation.
 ports:

@@ -1,4 +1,13 @@
+{{- /* The pods of the release's namespace, and of the namespaces in the given list. */}}
+{{- define "etcd-j.namespaces" -}}
+- podSelector: {}
+{{- range . }}
+- namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: {{ quote . }}}}
+{{- end }}
+{{- end }}
+
 {{- if .Values.networkPolicy }}
+{{- $allowed := .Values.allowedNamespaces | default dict }}
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
@@ -10,7 +19,12 @@ spec:
     matchLabels: {{- include "etcd-j.selector" . | nindent 6 }}
   policyTypes: [Ingress]
   ingress:
-    - ports: [{port: {{ .Values.ports.client }}}, {port: {{ .Values.ports.metrics }}}]
+    - ports: [{port: {{ .Values.ports.client }}}]
+      {{- if not (or .Values.auth.enabled (and .Values.tls.enabled .Values.tls.clientCertAuth)) }}
+      from: {{- include "etcd-j.namespaces" $allowed.clients | nindent 8 }}
+      {{- end }}
+    - ports: [{port: {{ .Values.ports.metrics }}}]
+      from: {{- include "etcd-j.namespaces" $allowed.metrics | nindent 8 }}
     - ports: [{port: {{ .Values.ports.peer }}}]
       from:
         - podSelector:
