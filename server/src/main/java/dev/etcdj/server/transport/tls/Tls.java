@@ -156,9 +156,11 @@ public final class Tls {
   }
 
   private TlsContexts read() throws IOException {
-    TlsFiles files = TlsFiles.read(config);
-    connections.revoke(files.revoked());
-    return TlsContexts.of(config, files, kind, selfSigned, clock);
+    if (config.revoked() != null) {
+      // A revocation counts also while another file cannot be used.
+      connections.revoke(TlsFiles.revoked(config.revoked()));
+    }
+    return TlsContexts.of(config, TlsFiles.read(config), kind, selfSigned, clock);
   }
 
   /// Returns `handler`, and closes its connection once the other side's certificate is revoked.

@@ -320,6 +320,7 @@ class TlsPortTest {
       var _ = KVGrpc.newBlockingStub(ofBob).range(RangeRequest.getDefaultInstance());
 
       Files.write(file("crl.der"), authority.revoke(revoked, alice));
+      Files.writeString(file("server.key"), "half written");
       tls.look();
       Status end = assertThrows(StatusRuntimeException.class, stream::next).getStatus();
       assertEquals(Status.Code.UNAVAILABLE, end.getCode());
