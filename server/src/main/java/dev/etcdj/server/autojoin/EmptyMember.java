@@ -6,17 +6,13 @@ import dev.etcdj.core.consensus.peer.PeerCalls;
 import dev.etcdj.core.consensus.propose.Timers;
 import dev.etcdj.server.config.ServerConfig;
 import dev.etcdj.server.durable.StartException;
-import dev.etcdj.server.transport.http.BoundSocket;
-import dev.etcdj.server.transport.http.ConnectionCounts;
-import dev.etcdj.server.transport.http.ConnectionLimit;
 import dev.etcdj.server.transport.http.EventLoops;
 import dev.etcdj.server.transport.http.HttpReply;
-import dev.etcdj.server.transport.http.HttpServerOptions;
 import dev.etcdj.server.transport.http.ListenPoint;
-import dev.etcdj.server.transport.http.Listener;
 import dev.etcdj.server.transport.http.Route;
 import dev.etcdj.server.transport.http.Router;
 import dev.etcdj.server.transport.peer.Dialer;
+import dev.etcdj.server.transport.peer.HttpListeners;
 import dev.etcdj.server.transport.peer.HttpPeerCalls;
 import dev.etcdj.server.transport.peer.PeerClient;
 import dev.etcdj.server.transport.tls.Tls;
@@ -31,9 +27,7 @@ import java.util.function.LongSupplier;
 /// The ports and the thread of an [AutoJoinStart]. The peer port says that the member is empty, and
 /// the metrics port that it is live but not ready.
 public final class EmptyMember implements AutoCloseable {
-  private static final int MAX_CONNECTIONS = 128;
   private static final int MAX_BODY_BYTES = 64 << 10;
-  private static final long READ_TIMEOUT_NANOS = 5_000_000_000L;
 
   /// The member's TLS settings, and how it dials its peers.
   ///
@@ -54,7 +48,7 @@ public final class EmptyMember implements AutoCloseable {
   private final EventLoops loops;
   private final CompletableFuture<StartPlan> failure = new CompletableFuture<>();
   private final AgentThreads threads = new AgentThreads(failure::completeExceptionally);
-  private final List<Listener> listeners = new ArrayList<>();
+  private final List<HttpListeners> listeners = new ArrayList<>();
 
   /// @param random uniformly distributed, and different in every process
   public EmptyMember(
@@ -128,16 +122,12 @@ public final class EmptyMember implements AutoCloseable {
 
   private void listen(String port, List<ListenPoint> points, Tls tls, Router router)
       throws IOException {
-    ConnectionLimit limit = new ConnectionLimit(port, MAX_CONNECTIONS, ConnectionCounts.NONE);
-    HttpServerOptions options = new HttpServerOptions(router, READ_TIMEOUT_NANOS);
-    for (ListenPoint point : points) {
-      listeners.add(Listener.openHttp(loops, BoundSocket.bind(loops, point), limit, tls, options));
-    }
+    listeners.add(HttpListeners.whileStarting(port, loops, points, tls, router));
   }
 
   @Override
   public void close() {
-    listeners.forEach(Listener::close);
+    listeners.forEach(HttpListeners::close);
     threads.close();
     loops.close();
     network.close().run();

@@ -6,6 +6,7 @@ import dev.etcdj.server.api.service.Services;
 import dev.etcdj.server.backup.BackupControl;
 import dev.etcdj.server.backup.ContinuousBackup;
 import dev.etcdj.server.backup.archive.Backup;
+import dev.etcdj.server.cluster.join.RefetchPort;
 import dev.etcdj.server.cluster.join.RemoteCluster;
 import dev.etcdj.server.config.ServerConfig;
 import dev.etcdj.server.durable.DataDir;
@@ -18,6 +19,7 @@ import dev.etcdj.server.transport.http.ConnectionLimit;
 import dev.etcdj.server.transport.peer.HttpPeerTransport;
 import dev.etcdj.server.transport.peer.PeerClient;
 import dev.etcdj.server.transport.peer.PeerServer;
+import java.security.SecureRandom;
 import org.jspecify.annotations.Nullable;
 
 /// Builds the parts of a member in dependency order: each part gets only parts that stand above it.
@@ -116,7 +118,13 @@ final class MemberParts {
             .withListener(events);
     try {
       DataDir.of(config.storage()).requireRestoreFinished();
-      RemoteCluster cluster = new RemoteCluster(new PeerClient(network.dialer));
+      RefetchPort port =
+          new RefetchPort(
+              config.peers(),
+              network.loops,
+              network.certificates.peers(),
+              new SecureRandom()::nextLong);
+      RemoteCluster cluster = new RemoteCluster(new PeerClient(network.dialer), port);
       return opener.open(config, options, context.memory().raftLogBytes(), cluster);
     } catch (StartException | RuntimeException e) {
       network.loops.close();

@@ -5,7 +5,6 @@ import dev.etcdj.core.node.StateMachine;
 import dev.etcdj.server.admission.PeerResponses;
 import dev.etcdj.server.api.promotion.PromotionRoute;
 import dev.etcdj.server.cluster.corruption.PeerHashes;
-import dev.etcdj.server.cluster.join.StoreAccess;
 import dev.etcdj.server.cluster.join.StoreRoute;
 import dev.etcdj.server.cluster.version.DowngradeRoute;
 import dev.etcdj.server.member.assembly.MemberCore;
@@ -13,7 +12,6 @@ import dev.etcdj.server.transport.http.ConnectionLimit;
 import dev.etcdj.server.transport.http.EventLoops;
 import dev.etcdj.server.transport.peer.HttpPeerTransport;
 import dev.etcdj.server.transport.peer.PeerServer;
-import java.security.SecureRandom;
 
 /// Builds the server of the peer port, with the routes of the core and of the other rooms.
 final class PeerRoutes {
@@ -43,17 +41,15 @@ final class PeerRoutes {
         (path, handler) -> server.answer(path, handler, memory::reserve, requestTimeoutNanos));
     new PromotionRoute(services.all, membership).addTo(server);
     PeerHashes.serve(server, membership, machine.state()::kv);
-    StoreRoute store =
-        new StoreRoute(
+    new StoreRoute(
             core.raft(),
             machine.proposer(),
             machine.state(),
             parts.snapshots.taker(),
-            new SecureRandom()::nextLong,
-            machine.timers(),
-            parts.snapshots.folder());
-    store.addTo(
-        server, new StoreAccess(membership, transport::activeSince, observers::peerRequest));
+            parts.snapshots.folder(),
+            transport.client(),
+            observers::peerRequest)
+        .addTo(server);
     DowngradeRoute.serve(server, membership, machine.reads(), machine.state().downgrade());
     return server;
   }

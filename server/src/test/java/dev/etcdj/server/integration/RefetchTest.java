@@ -1,7 +1,6 @@
 package dev.etcdj.server.integration;
 
 import static dev.etcdj.server.integration.DiskCluster.put;
-import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -16,9 +15,11 @@ import dev.etcdj.proto.etcdserverpb.MaintenanceGrpc;
 import dev.etcdj.proto.etcdserverpb.RangeRequest;
 import dev.etcdj.server.durable.RefetchRequest;
 import dev.etcdj.server.durable.StartException;
+import dev.etcdj.testkit.FreePorts;
 import io.grpc.ManagedChannel;
 import io.grpc.StatusRuntimeException;
 import java.io.IOException;
+import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
@@ -188,68 +189,65 @@ class RefetchTest {
     assertTrue(Files.isSymbolicLink(member().resolve("wal")));
   }
 
-  /// Asks the first member as one does that begins anew.
-  private HttpResponse<byte[]> askForStore(long... numbers) throws Exception {
+  private static HttpResponse<String> post(URI peerUrl, String path, long... numbers)
+      throws IOException, InterruptedException {
     ByteBuffer body = ByteBuffer.allocate(Long.BYTES * numbers.length);
     body.asLongBuffer().put(numbers);
     try (HttpClient client = HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build()) {
       return client.send(
-          HttpRequest.newBuilder(cluster.peerUrl(0).resolve("/members/store"))
+          HttpRequest.newBuilder(peerUrl.resolve(path))
               .POST(HttpRequest.BodyPublishers.ofByteArray(body.array()))
               .build(),
-          HttpResponse.BodyHandlers.ofByteArray());
+          HttpResponse.BodyHandlers.ofString());
     }
   }
 
-  private long clusterId() {
-    return cluster.server(0).clusterId();
-  }
-
-  private long openCopy() throws Exception {
-    HttpResponse<byte[]> answer = askForStore(1, clusterId());
-    assertEquals(200, answer.statusCode(), new String(answer.body(), UTF_8));
-    return ByteBuffer.wrap(answer.body()).getLong();
-  }
-
-  /// A store of this test is one part.
-  private boolean readsCopy(long id) throws Exception {
-    return askForStore(2, clusterId(), id, 0).statusCode() == 200;
+  private void assertRefused(String why, String path, long... numbers) throws Exception {
+    HttpResponse<String> response = post(cluster.peerUrl(0), path, numbers);
+    assertEquals(409, response.statusCode());
+    assertTrue(response.body().contains(why), response.body());
   }
 
   @Test
-  void aCallerThatNamesNoClusterGetsNothingAlsoWhileAMemberIsDown() throws Exception {
-    long copy = openCopy();
-    assertEquals(409, askForStore(0, 0).statusCode());
-    assertEquals(409, askForStore(1, 0).statusCode());
-    assertEquals(409, askForStore(2, 0, copy, 0).statusCode());
+  void aCallerGetsNoCopyAlsoWhileAMemberIsDown() throws Exception {
+    long id = cluster.server(0).clusterId();
+    assertRefused("only to etcd-j 0.7 or later", "/members/store", 1, id, 1);
+    assertRefused("only to etcd-j 0.7 or later", "/members/store", 2, id, 7, 0);
+    assertRefused("cannot reach the caller", "/members/store/send", id, 7);
+    assertRefused("cluster ID mismatch", "/members/store/send", 0, 7);
+    assertRefused("cluster ID mismatch", "/members/store", 0, 0);
   }
 
   @Test
-  void threeMembersCanFetchFromOneAtOnce() throws Exception {
-    long[] copies = {openCopy(), openCopy(), openCopy(), openCopy()};
-    assertFalse(readsCopy(copies[0]), "the oldest of four");
-    assertTrue(Math.abs(copies[2] - copies[1]) > 1 << 20, "the IDs of copies can be guessed");
-    assertTrue(readsCopy(copies[2]));
-    var _ = openCopy();
-    assertFalse(readsCopy(copies[2]), "it was read to its end");
-    assertTrue(readsCopy(copies[1]));
-    assertTrue(readsCopy(copies[3]));
+  void aMemberGetsNoCopyAtAnotherUrlThanItsRegisteredOne() throws Exception {
+    var _ = refetch();
+    List<URI> elsewhere = List.of(URI.create("http://127.0.0.1:" + FreePorts.next()));
+    StartException refused =
+        assertThrows(
+            StartException.class,
+            () -> cluster.begin(DAMAGED, all -> all.peers(peers -> peers.urls(elsewhere))));
+    assertTrue(refused.getMessage().contains("cannot reach the caller"), refused.getMessage());
+    expectEverything();
   }
 
   @Test
   void aCorruptMemberGivesNoCopy() throws Exception {
     ManagedChannel channel = cluster.channel(0);
-    var _ =
-        MaintenanceGrpc.newBlockingStub(channel)
-            .alarm(
-                AlarmRequest.newBuilder()
-                    .setAction(AlarmRequest.AlarmAction.ACTIVATE)
-                    .setMemberID(cluster.server(0).memberId())
-                    .setAlarm(AlarmType.CORRUPT)
-                    .build());
+    for (int donor = 0; donor < DAMAGED; donor++) {
+      var _ =
+          MaintenanceGrpc.newBlockingStub(channel)
+              .alarm(
+                  AlarmRequest.newBuilder()
+                      .setAction(AlarmRequest.AlarmAction.ACTIVATE)
+                      .setMemberID(cluster.server(donor).memberId())
+                      .setAlarm(AlarmType.CORRUPT)
+                      .build());
+    }
     channel.shutdownNow();
-    assertEquals(
-        "it is corrupt itself", new String(askForStore(1, clusterId()).body(), UTF_8).strip());
+    var _ = refetch();
+    StartException refused =
+        assertThrows(StartException.class, () -> cluster.begin(DAMAGED, _ -> {}));
+    assertTrue(refused.getMessage().contains("it is corrupt itself"), refused.getMessage());
   }
 
   @Test

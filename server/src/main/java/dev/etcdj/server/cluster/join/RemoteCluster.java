@@ -36,7 +36,7 @@ import org.slf4j.LoggerFactory;
 
 /// Queries a running cluster for a member that has no data yet. Its methods block, and run before
 /// the member's threads start.
-public record RemoteCluster(PeerClient client) implements MemberStorage.Joining {
+public record RemoteCluster(PeerClient client, RefetchPort port) implements MemberStorage.Joining {
   private static final Logger LOG = LoggerFactory.getLogger(RemoteCluster.class);
   private static final long JOIN_NANOS = 10_000_000_000L;
   private static final long PROBE_NANOS = 1_000_000_000L;
@@ -142,7 +142,7 @@ public record RemoteCluster(PeerClient client) implements MemberStorage.Joining 
 
   @Override
   public RunningCluster running() {
-    return new StoreRequests(client);
+    return new StoreRequests(this);
   }
 
   /// Refuses to bootstrap a member that the others know as started, because it has lost its votes

@@ -6,6 +6,7 @@ import dev.etcdj.raft.log.ConfState;
 import dev.etcdj.raft.log.Snapshot;
 import dev.etcdj.server.durable.RunningCluster;
 import dev.etcdj.server.durable.StartException;
+import dev.etcdj.server.transport.peer.HttpListeners;
 import dev.etcdj.server.transport.peer.PeerClient;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -17,21 +18,25 @@ import java.util.OptionalLong;
 import java.util.concurrent.CompletionException;
 
 /// The client of [StoreRoute]. Its methods block.
-record StoreRequests(PeerClient client) implements RunningCluster {
-  private static final long ANSWER_NANOS = 10_000_000_000L;
-
+record StoreRequests(RemoteCluster cluster) implements RunningCluster {
   /// The other member writes the whole copy before it responds.
   private static final long COPY_NANOS = 3_600_000_000_000L;
 
-  private static final int MAX_ANSWER_BYTES = 2 * StoreRoute.PART_BYTES;
-  private static final int MAX_TRIES = 5;
+  private static final int MAX_ANSWER_BYTES = 2 * StoreMessages.PART_BYTES;
+
+  // The requests with which release 0.6 opens a copy in the packed format, and reads a part of it.
+  private static final int OPEN = 1;
+  private static final int PACKED = 1;
+  private static final int READ = 2;
 
   /// A member refused a request or did not respond. The message names the cause.
   private static final class RequestFailed extends Exception {
     private static final long serialVersionUID = 1L;
+    private final boolean unknownPath;
 
-    RequestFailed(String why) {
+    RequestFailed(String why, boolean unknownPath) {
       super(why);
+      this.unknownPath = unknownPath;
     }
   }
 
@@ -53,35 +58,56 @@ record StoreRequests(PeerClient client) implements RunningCluster {
 
   @Override
   public List<Member> tooOld(List<Member> members) {
-    return members.stream().filter(new RemoteCluster(client)::runsTooOld).toList();
+    return members.stream().filter(cluster::runsTooOld).toList();
   }
 
   private Copy copyFrom(String url, long clusterId, OutputStream out)
       throws RequestFailed, IOException, StartException {
-    long named = clusterId == 0 ? new RemoteCluster(client).clusterIdAt(url) : clusterId;
-    ByteBuffer copy = ask(url, COPY_NANOS, StoreRoute.OPEN, named, StoreRoute.PACKED);
+    long named = clusterId == 0 ? cluster.clusterIdAt(url) : clusterId;
+    long ticket = cluster.port().tickets().getAsLong();
+    StoreReceiver receiver = new StoreReceiver(ticket);
+    try (HttpListeners _ = cluster.port().open(receiver.routes())) {
+      ByteBuffer copy = ask(url, StoreMessages.SEND_PATH, COPY_NANOS, named, ticket);
+      receiver.receive(copy.getLong(), out, url);
+      return described(copy);
+    } catch (RequestFailed refused) {
+      if (!refused.unknownPath) {
+        throw refused;
+      }
+    }
+    return download(url, named, out);
+  }
+
+  private static Copy described(ByteBuffer copy) {
+    return new Copy(
+        copy.getLong(),
+        new Snapshot(copy.getLong(), copy.getLong(), ConfState.ofVoters(List.of()), Bytes.EMPTY));
+  }
+
+  /// A member of release 0.6 sends its copy only in responses.
+  private Copy download(String url, long clusterId, OutputStream out)
+      throws RequestFailed, IOException, StartException {
+    ByteBuffer copy = ask(url, StoreMessages.PATH, COPY_NANOS, OPEN, clusterId, PACKED);
     long id = copy.getLong();
     long bytes = copy.getLong();
-    long cluster = copy.getLong();
-    Snapshot metadata =
-        new Snapshot(copy.getLong(), copy.getLong(), ConfState.ofVoters(List.of()), Bytes.EMPTY);
     for (long at = 0; at < bytes; ) {
-      byte[] part = part(url, cluster, id, at);
+      byte[] part = part(url, clusterId, id, at);
       if (part.length == 0) {
         throw new StartException("%s sent %d bytes of %d".formatted(url, at, bytes));
       }
       out.write(part);
       at += part.length;
     }
-    return new Copy(cluster, metadata);
+    return described(copy);
   }
 
-  private byte[] part(String url, long cluster, long id, long at) throws StartException {
+  private byte[] part(String url, long clusterId, long id, long at) throws StartException {
     for (int tries = 1; ; tries++) {
       try {
-        return ask(url, ANSWER_NANOS, StoreRoute.READ, cluster, id, at).array();
+        return ask(url, StoreMessages.PATH, StoreMessages.ANSWER_NANOS, READ, clusterId, id, at)
+            .array();
       } catch (RequestFailed refused) {
-        if (tries == MAX_TRIES) {
+        if (tries == StoreMessages.MAX_TRIES) {
           throw new StartException(
               "%s began to send its store and stopped: %s".formatted(url, refused.getMessage()),
               refused);
@@ -94,7 +120,9 @@ record StoreRequests(PeerClient client) implements RunningCluster {
   public OptionalLong term(Member member, long clusterId) {
     for (String url : member.peerUrls()) {
       try {
-        return OptionalLong.of(ask(url, ANSWER_NANOS, StoreRoute.TERM, clusterId).getLong());
+        ByteBuffer term =
+            ask(url, StoreMessages.PATH, StoreMessages.ANSWER_NANOS, StoreMessages.TERM, clusterId);
+        return OptionalLong.of(term.getLong());
       } catch (RequestFailed refused) {
         // The next URL may work.
       }
@@ -102,28 +130,29 @@ record StoreRequests(PeerClient client) implements RunningCluster {
     return OptionalLong.empty();
   }
 
-  private ByteBuffer ask(String url, long timeoutNanos, long... request) throws RequestFailed {
-    ByteBuffer body = ByteBuffer.allocate(Long.BYTES * request.length);
-    body.asLongBuffer().put(request);
+  private ByteBuffer ask(String url, String path, long timeoutNanos, long... request)
+      throws RequestFailed {
     PeerClient.Response response;
     try {
       response =
-          client
+          cluster
+              .client()
               .call(
                   URI.create(url),
                   "POST",
-                  StoreRoute.PATH,
-                  body.array(),
-                  "application/octet-stream",
+                  path,
+                  StoreMessages.numbers(request),
+                  StoreMessages.CONTENT_TYPE,
                   timeoutNanos,
                   MAX_ANSWER_BYTES)
               .join();
     } catch (CompletionException failure) {
-      throw new RequestFailed(String.valueOf(failure.getCause()));
+      throw new RequestFailed(String.valueOf(failure.getCause()), false);
     }
     if (response.status() != 200) {
       String why = new String(response.body(), StandardCharsets.UTF_8).strip();
-      throw new RequestFailed(response.status() == 404 ? "it is no member of etcd-j" : why);
+      boolean unknownPath = response.status() == 404;
+      throw new RequestFailed(unknownPath ? "it is no member of etcd-j" : why, unknownPath);
     }
     return ByteBuffer.wrap(response.body());
   }

@@ -1,13 +1,10 @@
 package dev.etcdj.server.cluster.join;
 
-import com.google.errorprone.annotations.concurrent.GuardedBy;
-import dev.etcdj.core.consensus.peer.PeerCalls;
 import dev.etcdj.core.consensus.propose.Proposer;
-import dev.etcdj.core.consensus.propose.Timers;
 import dev.etcdj.core.consensus.raftnode.RaftHandle;
+import dev.etcdj.core.membership.Member;
 import dev.etcdj.core.statemachine.state.ApplyResult;
 import dev.etcdj.core.statemachine.state.ReplicatedState;
-import dev.etcdj.proto.check.StorageException;
 import dev.etcdj.proto.etcdserverpb.AlarmRequest;
 import dev.etcdj.proto.etcdserverpb.AlarmType;
 import dev.etcdj.proto.etcdserverpb.InternalRaftRequest;
@@ -15,255 +12,142 @@ import dev.etcdj.server.durable.snapshot.SnapshotTaker;
 import dev.etcdj.server.durable.snapshot.StoreSnapshot;
 import dev.etcdj.server.transport.http.HttpCall;
 import dev.etcdj.server.transport.http.HttpReply;
+import dev.etcdj.server.transport.peer.PeerClient;
 import dev.etcdj.server.transport.peer.PeerServer;
-import java.io.IOException;
+import io.netty.util.NetUtil;
+import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.SequencedMap;
+import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.LongConsumer;
-import java.util.function.LongSupplier;
 
-/// Serves a copy of this member's store, and its current term, to a member that replaces its data
-/// (`Refetch`). Each field is a big-endian number of 8 bytes:
+/// Tells a member that replaces its data this member's term, and writes a copy of the store for it
+/// ([StoreMessages]). Thread-safe.
 ///
-/// ```
-/// request: 0, cluster                → term
-///          1, cluster, 1             → copy, its bytes, cluster, index, term
-///          2, cluster, copy, offset  → contents from there on, 1 MiB at most
-/// ```
-///
-/// [StoreAccess] says who is served. Requests 0 and 2 only read, so they are repeatable.
-///
-/// A copy has the packed format. Release 0.6 sends it only if request 1 ends with that second 1.
-///
-/// A copy is deleted one to two minutes after its last read. A new copy replaces those that were
-/// read completely and, at [#MAX_COPIES], the least recently read one.
-public final class StoreRoute {
-  public static final String PATH = "/members/store";
-  static final int TERM = 0;
-  static final int OPEN = 1;
-  static final int READ = 2;
-  static final int PACKED = 1;
-  static final int PART_BYTES = 1 << 20;
-  private static final long KEEP_NANOS = 60_000_000_000L;
+/// @param client reaches the other members
+/// @param folder holds each copy until it is sent
+public record StoreRoute(
+    RaftHandle raft,
+    Proposer proposer,
+    ReplicatedState state,
+    SnapshotTaker snapshots,
+    Path folder,
+    PeerClient client,
+    Audit audit) {
+  private static final String NO_RECEIVER =
+      "it cannot reach the caller at the peer URL of any member (correct that URL with `member update`; a removed member must be added again, with an empty data directory)";
 
-  /// At most three of seven members can be without data. Each copy is a file as large as the store.
-  private static final int MAX_COPIES = 3;
-
-  private static final String NOT_A_MEMBER =
-      "all members are connected, so the caller is not one of them (a removed member must be added again, with an empty data directory)";
-
-  private final RaftHandle raft;
-  private final Proposer proposer;
-  private final ReplicatedState state;
-  private final SnapshotTaker snapshots;
-  private final LongSupplier ids;
-  private final Timers timers;
-  private final DisconnectWait disconnectWait;
-  private final Path folder;
-
-  /// The copies by ID, least recently read first.
-  @GuardedBy("this")
-  private final SequencedMap<Long, StoredCopy> copies = new LinkedHashMap<>();
-
-  /// A copy that a member may be reading.
-  private static final class StoredCopy {
-    private final StoreSnapshot file;
-    private boolean recentlyRead;
-    private boolean fullyRead;
-
-    StoredCopy(StoreSnapshot file) {
-      this.file = file;
-    }
+  /// Writes a line of the audit log. Must not block.
+  @FunctionalInterface
+  public interface Audit {
+    /// @param bytes the size of the copy; empty if the request was denied
+    void peerRequest(String address, String path, OptionalLong bytes);
   }
 
-  /// @param ids must be unpredictable, because whoever knows the ID of a copy can read it
-  /// @param folder holds the copies
-  public StoreRoute(
-      RaftHandle raft,
-      Proposer proposer,
-      ReplicatedState state,
-      SnapshotTaker snapshots,
-      LongSupplier ids,
-      Timers timers,
-      Path folder) {
-    this.raft = raft;
-    this.proposer = proposer;
-    this.state = state;
-    this.snapshots = snapshots;
-    this.ids = ids;
-    this.timers = timers;
-    this.disconnectWait = new DisconnectWait(timers);
-    this.folder = folder;
-  }
-
-  /// Serves the route to those whom `access` admits.
-  public void addTo(PeerServer server, StoreAccess access) {
+  public void addTo(PeerServer server) {
     server.addHandler(
-        "POST",
-        PATH,
-        call -> {
-          CompletableFuture<HttpReply> reply = new CompletableFuture<>();
-          serve(call, access, (status, body) -> reply.complete(reply(status, body)));
-          return reply;
-        });
+        "POST", StoreMessages.PATH, call -> CompletableFuture.completedFuture(term(call)));
+    server.addHandler("POST", StoreMessages.SEND_PATH, this::send);
   }
 
-  private static HttpReply reply(int status, byte[] body) {
-    return HttpReply.of(
-        status, status == 200 ? "application/octet-stream" : "text/plain; charset=utf-8", body);
-  }
-
-  /// Handles one request. Never blocks.
-  private void serve(HttpCall call, StoreAccess access, PeerCalls.ResponseCallback answer) {
+  private HttpReply term(HttpCall call) {
     ByteBuffer request = ByteBuffer.wrap(call.body());
-    if (request.remaining() < 2 * Long.BYTES) {
-      refuse(answer, "error unmarshalling request");
-      return;
+    if (request.remaining() != 2 * Long.BYTES || request.getLong() != StoreMessages.TERM) {
+      // Release 0.6 asks on this path for a copy in the response.
+      return deny(
+          call, "it sends its store only to etcd-j 0.7 or later; refetch with that release");
     }
-    long kind = request.getLong();
-    long cluster = request.getLong();
-    if (!access.admits(call.remote(), cluster)) {
-      refuse(answer, "cluster ID mismatch");
-    } else if (kind == TERM) {
-      answer.done(200, numbers(raft.view().term()));
-    } else if (kind == OPEN && state.membership().isReplica()) {
-      // No CORRUPT alarm would show that its data differs.
-      refuse(answer, "it is a replica");
-    } else if (kind == OPEN) {
-      disconnectWait.await(
-          access::isAnyPeerDisconnected,
-          () -> open(bytes -> access.copied(call.remote(), bytes), answer),
-          () -> {
-            access.denied(call.remote());
-            refuse(answer, NOT_A_MEMBER);
-          });
-    } else if (request.remaining() == 2 * Long.BYTES) {
-      long id = request.getLong();
-      long offset = request.getLong();
-      Thread.ofVirtual().name("store-for-peer").start(() -> read(id, offset, answer));
-    } else {
-      refuse(answer, "error unmarshalling request");
-    }
+    return request.getLong() == state.membership().clusterId()
+        ? reply(raft.view().term())
+        : deny(call, "cluster ID mismatch");
   }
 
-  private static void refuse(PeerCalls.ResponseCallback answer, String why) {
-    answer.done(409, why.getBytes(StandardCharsets.UTF_8));
+  private CompletableFuture<HttpReply> send(HttpCall call) {
+    ByteBuffer request = ByteBuffer.wrap(call.body());
+    if (request.remaining() != 2 * Long.BYTES
+        || request.getLong() != state.membership().clusterId()) {
+      return CompletableFuture.completedFuture(deny(call, "cluster ID mismatch"));
+    }
+    if (state.membership().isReplica()) {
+      // No CORRUPT alarm would show that its data differs.
+      return CompletableFuture.completedFuture(refusal("it is a replica"));
+    }
+    List<Member> others =
+        state.membership().members().stream()
+            .filter(member -> member.id() != state.membership().self())
+            .toList();
+    return StoreSender.find(client, others, request.getLong())
+        .thenCompose(
+            sender ->
+                sender.isEmpty()
+                    ? CompletableFuture.completedFuture(deny(call, NO_RECEIVER))
+                    : copyWhenCurrent(call, sender.get()));
   }
 
   /// Proposes a request without effect first. Once it is applied, this member has applied all
-  /// earlier entries, including any CORRUPT alarm for itself.
-  private void open(LongConsumer onCopied, PeerCalls.ResponseCallback answer) {
+  /// earlier entries, including any CORRUPT alarm for itself and any removal of the receiver.
+  private CompletableFuture<HttpReply> copyWhenCurrent(HttpCall call, StoreSender sender) {
+    CompletableFuture<HttpReply> reply = new CompletableFuture<>();
     var _ =
         proposer.propose(
             InternalRaftRequest.ALARM_FIELD_NUMBER,
             AlarmRequest.getDefaultInstance(),
             result -> {
               if (result instanceof ApplyResult.Refused(var why)) {
-                refuse(answer, why.text());
-              } else if (isCorrupt()) {
-                refuse(answer, "it is corrupt itself");
+                reply.complete(refusal(why.text()));
+              } else if (state.alarms().isActive(state.membership().self(), AlarmType.CORRUPT)) {
+                reply.complete(refusal("it is corrupt itself"));
+              } else if (state.membership().members().stream()
+                  .noneMatch(member -> member.id() == sender.receiver().id())) {
+                reply.complete(deny(call, NO_RECEIVER));
               } else {
-                copy(onCopied, answer);
+                copy(call, sender, reply);
               }
             });
+    return reply;
   }
 
-  private boolean isCorrupt() {
-    return state.alarms().isActive(state.membership().self(), AlarmType.CORRUPT);
-  }
-
-  private void copy(LongConsumer onCopied, PeerCalls.ResponseCallback answer) {
+  private void copy(HttpCall call, StoreSender sender, CompletableFuture<HttpReply> reply) {
     var _ =
         snapshots
             .take()
-            .thenApplyAsync(
+            .thenAcceptAsync(
                 taken -> {
-                  evict();
-                  return StoreSnapshot.writeForPeer(folder, taken, state.backend());
+                  StoreSnapshot copy = StoreSnapshot.writeForPeer(folder, taken, state.backend());
+                  record(call, OptionalLong.of(copy.bytes()));
+                  reply.complete(
+                      reply(
+                          copy.bytes(),
+                          state.membership().clusterId(),
+                          copy.metadata().index(),
+                          copy.metadata().term()));
+                  sender.send(copy);
                 },
                 task -> Thread.ofPlatform().daemon().name("store-for-peer").start(task))
-            .whenComplete(
-                (written, failure) -> {
-                  if (written == null) {
-                    refuse(answer, String.valueOf(failure));
-                    return;
-                  }
-                  onCopied.accept(written.bytes());
-                  answer.done(
-                      200,
-                      numbers(
-                          keep(written),
-                          written.bytes(),
-                          state.membership().clusterId(),
-                          written.metadata().index(),
-                          written.metadata().term()));
+            .exceptionally(
+                failure -> {
+                  reply.complete(refusal(String.valueOf(failure)));
+                  return null;
                 });
   }
 
-  private synchronized void evict() {
-    List.copyOf(copies.entrySet()).stream()
-        .filter(copy -> copy.getValue().fullyRead)
-        .forEach(copy -> delete(copy.getKey()));
-    if (copies.size() == MAX_COPIES) {
-      delete(copies.firstEntry().getKey());
-    }
+  private HttpReply deny(HttpCall call, String why) {
+    record(call, OptionalLong.empty());
+    return refusal(why);
   }
 
-  private synchronized long keep(StoreSnapshot written) {
-    // Another request may have added a copy in the meantime.
-    evict();
-    long id = ids.getAsLong();
-    copies.put(id, new StoredCopy(written));
-    scheduleExpiry(id);
-    return id;
+  private void record(HttpCall call, OptionalLong bytes) {
+    String address =
+        call.remote() instanceof InetSocketAddress tcp ? NetUtil.toSocketAddressString(tcp) : "@";
+    audit.peerRequest(address, StoreMessages.PATH, bytes);
   }
 
-  private void scheduleExpiry(long id) {
-    var _ = timers.after(KEEP_NANOS, () -> expireIfIdle(id));
+  private static HttpReply refusal(String why) {
+    return HttpReply.error(409, why);
   }
 
-  private synchronized void expireIfIdle(long id) {
-    StoredCopy copy = copies.get(id);
-    if (copy != null && copy.recentlyRead) {
-      copy.recentlyRead = false;
-      scheduleExpiry(id);
-    } else {
-      delete(id);
-    }
-  }
-
-  private synchronized void delete(long id) {
-    StoredCopy copy = copies.remove(id);
-    if (copy != null) {
-      copy.file.close();
-    }
-  }
-
-  private synchronized void read(long id, long offset, PeerCalls.ResponseCallback answer) {
-    StoredCopy copy = copies.get(id);
-    if (copy == null) {
-      refuse(answer, "the copy is gone");
-      return;
-    }
-    try {
-      byte[] part = copy.file.read(offset, PART_BYTES);
-      copies.putLast(id, copy);
-      copy.recentlyRead = true;
-      copy.fullyRead = offset + part.length >= copy.file.bytes();
-      answer.done(200, part);
-    } catch (IOException | StorageException e) {
-      refuse(answer, e.toString());
-    }
-  }
-
-  private static byte[] numbers(long... numbers) {
-    ByteBuffer out = ByteBuffer.allocate(Long.BYTES * numbers.length);
-    out.asLongBuffer().put(numbers);
-    return out.array();
+  private static HttpReply reply(long... numbers) {
+    return HttpReply.of(200, StoreMessages.CONTENT_TYPE, StoreMessages.numbers(numbers));
   }
 }

@@ -73,7 +73,7 @@ public final class Router {
     if (exact != null) {
       return exact;
     }
-    for (int slash = path.lastIndexOf('/'); slash > 0; slash = path.lastIndexOf('/', slash - 1)) {
+    for (int slash = path.lastIndexOf('/'); slash >= 0; slash = path.lastIndexOf('/', slash - 1)) {
       Map<String, Route> below = routes.get(path.substring(0, slash + 1));
       if (below != null) {
         return below;

@@ -4,13 +4,11 @@ import dev.etcdj.core.consensus.peer.PeerCalls;
 import dev.etcdj.core.membership.Member;
 import dev.etcdj.core.membership.MemberJson;
 import dev.etcdj.core.membership.Membership;
-import dev.etcdj.server.transport.http.BoundSocket;
 import dev.etcdj.server.transport.http.ConnectionLimit;
 import dev.etcdj.server.transport.http.EventLoops;
 import dev.etcdj.server.transport.http.HttpReply;
 import dev.etcdj.server.transport.http.HttpServerOptions;
 import dev.etcdj.server.transport.http.ListenPoint;
-import dev.etcdj.server.transport.http.Listener;
 import dev.etcdj.server.transport.http.Route;
 import dev.etcdj.server.transport.http.Router;
 import dev.etcdj.server.transport.http.Versions;
@@ -39,7 +37,7 @@ public final class PeerServer implements AutoCloseable {
   private final ConnectionLimit limit;
   private final long readTimeoutNanos;
   private final Router router = new Router();
-  private final List<Listener> listeners = new ArrayList<>();
+  private final List<HttpListeners> listeners = new ArrayList<>();
 
   /// @param limit of the connections on all URLs together
   /// @param transport a started transport, which takes over the streams that peers open
@@ -118,17 +116,9 @@ public final class PeerServer implements AutoCloseable {
   /// @return the addresses, in the order of the points, with real ports in place of port 0
   /// @throws IOException when one cannot be listened on; then none is
   public List<SocketAddress> listen(List<ListenPoint> points, Tls tls) throws IOException {
-    try {
-      HttpServerOptions options = new HttpServerOptions(router, readTimeoutNanos);
-      for (ListenPoint point : points) {
-        listeners.add(
-            Listener.openHttp(loops, BoundSocket.bind(loops, point), limit, tls, options));
-      }
-    } catch (IOException | RuntimeException failure) {
-      close();
-      throw failure;
-    }
-    return listeners.stream().map(Listener::address).toList();
+    HttpServerOptions options = new HttpServerOptions(router, readTimeoutNanos);
+    listeners.add(HttpListeners.open(loops, points, tls, limit, options));
+    return listeners.getLast().addresses();
   }
 
   /// The member list as joining members read it (CLUS-115).
@@ -140,7 +130,7 @@ public final class PeerServer implements AutoCloseable {
   /// Stops listening and closes all accepted connections. The event loops are the caller's.
   @Override
   public void close() {
-    listeners.forEach(Listener::close);
+    listeners.forEach(HttpListeners::close);
     listeners.clear();
   }
 }
