@@ -4,7 +4,7 @@ import dev.etcdj.client.transport.TlsOptions;
 import dev.etcdj.etcdctl.console.Console;
 import dev.etcdj.etcdctl.console.Failure;
 import dev.etcdj.etcdctl.flags.GlobalFlags;
-import dev.etcdj.etcdctl.flags.TlsFiles;
+import dev.etcdj.etcdctl.flags.TlsFlags;
 import dev.etcdj.etcdctl.inspect.EndpointDiagnosis;
 import dev.etcdj.etcdctl.text.LogLine;
 import dev.etcdj.proto.status.RpcError;
@@ -72,7 +72,7 @@ public final class ConnectionFailures {
     Map<String, CompletableFuture<Optional<String>>> running = new LinkedHashMap<>();
     for (var suspect : suspects.entrySet()) {
       String endpoint = suspect.getKey();
-      TlsOptions tls = TlsFiles.options(suspect.getValue().arguments());
+      TlsOptions tls = TlsFlags.options(suspect.getValue().arguments());
       Duration timeout = suspect.getValue().duration("dial-timeout");
       running.put(
           endpoint,

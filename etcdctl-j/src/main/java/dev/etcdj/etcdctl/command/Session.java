@@ -7,7 +7,7 @@ import dev.etcdj.etcdctl.console.Console;
 import dev.etcdj.etcdctl.console.Failure;
 import dev.etcdj.etcdctl.flags.Arguments;
 import dev.etcdj.etcdctl.flags.GlobalFlags;
-import dev.etcdj.etcdctl.flags.TlsFiles;
+import dev.etcdj.etcdctl.flags.TlsFlags;
 import dev.etcdj.etcdctl.inspect.ClusterInspector;
 import dev.etcdj.etcdctl.output.Answer;
 import dev.etcdj.etcdctl.output.Printer;
@@ -198,7 +198,7 @@ public final class Session implements AutoCloseable {
 
   /// How to talk TLS; null: plain text, unless an endpoint asks for TLS.
   @Nullable TlsOptions tls() {
-    return TlsFiles.options(globals().arguments());
+    return TlsFlags.options(globals().arguments());
   }
 
   /// Waits for an answer.

@@ -211,7 +211,7 @@ public record GlobalFlags(Arguments arguments) {
     long responseBytes = arguments.number("max-recv-bytes");
     return ClientConfig.builder()
         .endpoints(endpoints)
-        .tls(TlsFiles.options(arguments))
+        .tls(TlsFlags.options(arguments))
         .connectTimeout(duration("dial-timeout"))
         .callTimeout(duration("command-timeout"))
         .pings(new Pings(duration("keepalive-time"), duration("keepalive-timeout")))

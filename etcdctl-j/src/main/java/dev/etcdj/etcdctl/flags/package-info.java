@@ -2,7 +2,7 @@
 ///
 /// It is the only layer over picocli. etcdutl-j uses it too: `CommandTable` lists and completes a
 /// program's commands, `CommandWords` finds one in a command line, `FlagParser` parses its flags,
-/// and `GlobalFlags` with `TlsFiles` makes a client's settings of them.
+/// and `GlobalFlags` with `TlsFlags` makes a client's settings of them.
 @NullMarked
 package dev.etcdj.etcdctl.flags;
 

@@ -13,8 +13,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /// Reads the flags for TLS, and refuses a wrong file in etcdctl's words.
-public final class TlsFiles {
-  private TlsFiles() {}
+public final class TlsFlags {
+  private TlsFlags() {}
 
   /// Returns null for plain text, unless an endpoint asks for TLS.
   ///
