@@ -32,8 +32,7 @@ import org.jspecify.annotations.Nullable;
 /// ```
 ///
 /// @param limits in the order of the file; no two have the same prefix, resource and mode
-/// @param hasList false if the file ends before its list, as one that was cut short may
-public record QuotaFile(List<Limit> limits, boolean hasList) {
+public record QuotaFile(List<Limit> limits) {
   /// Each limit has four series of metrics.
   private static final int MAX_LIMITS = 3_000;
 
@@ -83,13 +82,15 @@ public record QuotaFile(List<Limit> limits, boolean hasList) {
   public static QuotaFile read(Path file) throws ConfigException {
     try {
       Object root = YamlDocument.readWhole(file);
-      // A file is empty for a moment while it is rewritten, and that must not lift the quotas.
+      // A file that is being written is empty or cut short, and that must not lift the quotas.
       require(root != null, () -> "the file is empty; write quotas: [] for no quotas");
       Map<String, ?> content = object(root, "the file", List.of("quotas"));
       Object entries = content.get("quotas");
-      require(entries == null || entries instanceof List, () -> "quotas must be a list");
-      return new QuotaFile(
-          entries instanceof List<?> list ? limits(list) : List.of(), entries != null);
+      require(entries != null, () -> "the file has no list; write quotas: [] for no quotas");
+      if (!(entries instanceof List<?> list)) {
+        throw refused("quotas must be a list");
+      }
+      return new QuotaFile(limits(list));
     } catch (ConfigException e) {
       throw refused("--prefix-quota-file %s: %s".formatted(file, e.getMessage()));
     }

@@ -22,8 +22,6 @@ public final class QuotaFileWatcher implements AutoCloseable {
   private static final Duration POLL_INTERVAL = Duration.ofSeconds(1);
   private static final int POLLS_PER_REPORT = 10;
   private static final int MAX_LOGGED_LIMITS = 20;
-  private static final String NO_LIST =
-      "the quota file has no list and may be cut short; write quotas: [] for no quotas";
 
   private final Path path;
   private final PrefixQuotas quotas;
@@ -66,12 +64,7 @@ public final class QuotaFileWatcher implements AutoCloseable {
   ///
   /// @throws StartException if the file cannot be used
   public void start() throws StartException {
-    QuotaFile file = read(path);
-    // Released versions start with such a file, so an upgrade must too.
-    if (!file.hasList()) {
-      LOG.atWarn().addKeyValue("path", path).log(NO_LIST);
-    }
-    apply(file);
+    apply(read(path));
     poller.start();
   }
 
@@ -91,9 +84,6 @@ public final class QuotaFileWatcher implements AutoCloseable {
     parsedVersion = version;
     try {
       QuotaFile file = QuotaFile.read(path);
-      if (!file.hasList() && !inForce.isEmpty()) {
-        throw ConfigException.refused(NO_LIST);
-      }
       if (error != null || !file.limits().equals(inForce)) {
         apply(file);
       }

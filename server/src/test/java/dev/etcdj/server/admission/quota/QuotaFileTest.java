@@ -64,6 +64,7 @@ class QuotaFileTest {
       value = {
         "'' | the file is empty; write quotas: [] for no quotas",
         "quota: [] | did you mean quotas?",
+        "quotas: | the file has no list; write quotas: [] for no quotas",
         "quotas: {prefix: a} | quotas must be a list",
         "quotas: [{prefix: , keys: 1}] | entry 1 has no prefix; write prefix: \"\" for all keys",
         "quotas: [{prefix: /a/*}] | is not a pattern; remove the *",
