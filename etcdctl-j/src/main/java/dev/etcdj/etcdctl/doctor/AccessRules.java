@@ -2,8 +2,8 @@ package dev.etcdj.etcdctl.doctor;
 
 import dev.etcdj.etcdctl.doctor.Finding.Kind;
 import dev.etcdj.etcdctl.doctor.Finding.Severity;
-import dev.etcdj.etcdctl.text.SafeText;
 import dev.etcdj.etcdctl.text.Units;
+import dev.etcdj.proto.text.SafeText;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;

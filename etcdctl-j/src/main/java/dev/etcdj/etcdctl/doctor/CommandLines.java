@@ -4,7 +4,7 @@ import dev.etcdj.etcdctl.command.Session;
 import dev.etcdj.etcdctl.flags.Arguments;
 import dev.etcdj.etcdctl.flags.GlobalFlags;
 import dev.etcdj.etcdctl.text.GoText;
-import dev.etcdj.etcdctl.text.SafeText;
+import dev.etcdj.proto.text.ShellWords;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -44,7 +44,8 @@ public final class CommandLines {
     StringBuilder options = new StringBuilder();
     flags.forEach(
         (flag, value) -> {
-          String word = flag.equals(TOKEN) && !value.isEmpty() ? "\"$TOKEN\"" : quoted(value);
+          String word =
+              flag.equals(TOKEN) && !value.isEmpty() ? "\"$TOKEN\"" : ShellWords.quote(value);
           // As etcdctl does, etcdctl-j refuses a flag whose variable is set.
           if (environment.containsKey(GlobalFlags.variableOf(flag))) {
             variables.append(GlobalFlags.variableOf(flag)).append('=').append(word).append(' ');
@@ -89,9 +90,5 @@ public final class CommandLines {
     return !flags
         .getOrDefault("user", environment.getOrDefault(GlobalFlags.variableOf("user"), ""))
         .isEmpty();
-  }
-
-  private static String quoted(String value) {
-    return value.matches("[\\w/.:@,-]*") ? value : SafeText.shellWord(value);
   }
 }

@@ -2,7 +2,8 @@ package dev.etcdj.etcdctl.doctor;
 
 import com.google.protobuf.ByteString;
 import dev.etcdj.etcdctl.doctor.MemberCheckup.Detail;
-import dev.etcdj.etcdctl.text.SafeText;
+import dev.etcdj.etcdctl.text.RawText;
+import dev.etcdj.proto.text.ShellWords;
 import java.util.List;
 
 /// Chooses the form of a finding's next command that works in the cluster's present state.
@@ -65,7 +66,8 @@ final class NextSteps {
       return change("du", comment);
     }
     return change(
-        (prefix.byteAt(0) == '-' ? "du -- " : "du ") + SafeText.shellWord(prefix), comment);
+        (prefix.byteAt(0) == '-' ? "du -- " : "du ") + ShellWords.quote(RawText.decode(prefix)),
+        comment);
   }
 
   /// @param toDefragment the members on which a compaction alone frees no quota

@@ -4,7 +4,7 @@ import dev.etcdj.client.cluster.ClusterMember;
 import dev.etcdj.etcdctl.doctor.Finding.Kind;
 import dev.etcdj.etcdctl.doctor.Finding.Severity;
 import dev.etcdj.etcdctl.inspect.Buckets;
-import dev.etcdj.etcdctl.text.SafeText;
+import dev.etcdj.proto.text.SafeText;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;

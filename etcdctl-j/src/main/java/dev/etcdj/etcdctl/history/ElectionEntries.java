@@ -1,8 +1,8 @@
 package dev.etcdj.etcdctl.history;
 
 import dev.etcdj.etcdctl.history.TimelineEntry.Kind;
-import dev.etcdj.etcdctl.text.SafeText;
 import dev.etcdj.proto.etcdjpb.HistoryEvent;
+import dev.etcdj.proto.text.SafeText;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Comparator;

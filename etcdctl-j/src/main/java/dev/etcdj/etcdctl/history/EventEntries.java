@@ -1,9 +1,9 @@
 package dev.etcdj.etcdctl.history;
 
 import dev.etcdj.etcdctl.history.TimelineEntry.Kind;
-import dev.etcdj.etcdctl.text.SafeText;
 import dev.etcdj.etcdctl.text.Units;
 import dev.etcdj.proto.etcdjpb.HistoryEvent;
+import dev.etcdj.proto.text.SafeText;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;

@@ -1,10 +1,11 @@
 package dev.etcdj.etcdctl.history;
 
 import dev.etcdj.etcdctl.decode.RegistryKey;
-import dev.etcdj.etcdctl.text.SafeText;
 import dev.etcdj.etcdctl.text.Units;
 import dev.etcdj.proto.etcdjpb.HistoryEvent;
 import dev.etcdj.proto.etcdjpb.HistoryLoss;
+import dev.etcdj.proto.text.SafeText;
+import dev.etcdj.proto.text.ShellWords;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -121,7 +122,7 @@ final class LossEntries {
     String state = "--revision " + (first - 1) + " --through-revision " + last + " --last-values ";
     if (largest.isOfNamespace()) {
       evidence.add("Stop every kube-controller-manager before the undo, and start them after it.");
-      return entry.with(evidence, state + "--overwrite --namespace " + largest.namespace());
+      return entry.with(evidence, state + "--namespace " + largest.namespace());
     }
     return entry.with(evidence, state + selection(loss.getPrefix().toStringUtf8()));
   }
@@ -137,6 +138,6 @@ final class LossEntries {
                 .mapToObj(point -> "\\x{" + Integer.toHexString(point) + "}")
                 .collect(Collectors.joining("", "--match '^", "' "));
     // A prefix must not pass for a flag.
-    return match + (plain.startsWith("-") ? "-- " : "") + SafeText.shellWord(plain);
+    return match + (plain.startsWith("-") ? "-- " : "") + ShellWords.quote(plain);
   }
 }

@@ -1,9 +1,9 @@
 package dev.etcdj.etcdctl.inspect;
 
 import dev.etcdj.etcdctl.text.ErrorText;
-import dev.etcdj.etcdctl.text.SafeText;
 import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.proto.status.RpcError;
+import dev.etcdj.proto.text.SafeText;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;

@@ -8,6 +8,7 @@ import dev.etcdj.etcdctl.top.ClusterActivity;
 import dev.etcdj.etcdctl.top.ClusterActivity.Latency;
 import dev.etcdj.etcdctl.top.ClusterActivity.MemberActivity;
 import dev.etcdj.etcdctl.top.ClusterReading.PrefixRate;
+import dev.etcdj.proto.text.SafeText;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
@@ -30,7 +31,7 @@ final class ActivityJson {
 
   private static Struct prefix(PrefixRate hot) {
     return json -> {
-      json.field("prefix", hot.prefix().toStringUtf8());
+      json.field("prefix", SafeText.of(hot.prefix()));
       json.field("writes", hot.writesPerSecond());
     };
   }
@@ -38,8 +39,8 @@ final class ActivityJson {
   private static Struct member(MemberActivity member) {
     return json -> {
       json.field("id", unsigned(member.reading().member().id()));
-      json.optional("name", member.reading().member().name());
-      json.optional("endpoint", member.reading().endpoint());
+      json.optional("name", SafeText.of(member.reading().member().name()));
+      json.optional("endpoint", SafeText.of(member.reading().endpoint()));
       json.field("health", member.health().name().toLowerCase(Locale.ROOT));
       json.optional("problem", member.problem());
       json.field("learner", member.reading().member().isLearner());

@@ -10,6 +10,7 @@ import dev.etcdj.etcdctl.top.ClusterActivity.Latency;
 import dev.etcdj.etcdctl.top.ClusterActivity.MemberActivity;
 import dev.etcdj.etcdctl.top.ClusterActivity.Stage;
 import dev.etcdj.proto.text.ByteSizes;
+import dev.etcdj.proto.text.SafeText;
 import java.time.ZoneId;
 import java.time.format.DateTimeFormatter;
 import java.util.ArrayList;
@@ -103,7 +104,7 @@ public final class ActivityText {
         status == null ? UNKNOWN : ByteSizes.format(status.size().dbInUse()),
         known(member.watchers()),
         known(member.streams()),
-        member.health() == Health.UNSTARTED ? UNKNOWN : member.reading().endpoint(),
+        member.health() == Health.UNSTARTED ? UNKNOWN : SafeText.of(member.reading().endpoint()),
         Long.toHexString(id));
   }
 

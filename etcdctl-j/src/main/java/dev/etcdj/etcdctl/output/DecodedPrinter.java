@@ -16,7 +16,7 @@ import dev.etcdj.etcdctl.decode.DocumentText;
 import dev.etcdj.etcdctl.decode.ValueDecoder;
 import dev.etcdj.etcdctl.flags.Arguments;
 import dev.etcdj.etcdctl.flags.Flag;
-import dev.etcdj.etcdctl.text.SafeText;
+import dev.etcdj.proto.text.SafeText;
 
 /// The output of `--decode`: a YAML document for each pair, or a line of JSON for each pair or
 /// event. A value that is no object is printed as a string, and an encrypted one as null.

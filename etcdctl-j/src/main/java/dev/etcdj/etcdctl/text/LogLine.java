@@ -1,7 +1,7 @@
 package dev.etcdj.etcdctl.text;
 
 import com.google.gson.JsonObject;
-import dev.etcdj.proto.text.LogText;
+import dev.etcdj.proto.text.SafeText;
 import java.time.Instant;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
@@ -27,6 +27,6 @@ public final class LogLine {
       // Bytes that are not UTF-8 become U+FFFD, as in etcdctl's log.
       line.addProperty(field.getKey(), RawText.bytes(field.getValue()).toStringUtf8());
     }
-    return LogText.escape(line.toString());
+    return SafeText.json(line.toString());
   }
 }

@@ -5,6 +5,7 @@ import dev.etcdj.etcdctl.inspect.Buckets;
 import dev.etcdj.etcdctl.inspect.MetricsPage;
 import dev.etcdj.etcdctl.top.ClusterReading.MemberReading;
 import dev.etcdj.etcdctl.top.ClusterReading.PrefixRate;
+import dev.etcdj.proto.text.SafeText;
 import java.time.Instant;
 import java.util.Comparator;
 import java.util.List;
@@ -90,10 +91,10 @@ public record ClusterActivity(
       Map<Stage, Latency> latencies,
       Map<String, Double> requests,
       String problem) {
-    /// Its name, or its id before it has one.
+    /// Its escaped name, or its id before it has one.
     public String name() {
       return reading.member().started()
-          ? reading.member().name()
+          ? SafeText.of(reading.member().name())
           : Long.toHexString(reading.member().id());
     }
   }
@@ -164,7 +165,7 @@ public record ClusterActivity(
         earlier == null ? Map.of() : requests(earlier, now, seconds),
         status == null || status.errors().isEmpty()
             ? reading.problem()
-            : String.join(", ", status.errors()));
+            : SafeText.of(String.join(", ", status.errors())));
   }
 
   private static Health health(MemberReading reading) {

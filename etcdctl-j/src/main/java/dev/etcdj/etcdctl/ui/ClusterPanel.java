@@ -4,13 +4,13 @@ import dev.etcdj.client.maintenance.StatusResponse;
 import dev.etcdj.etcdctl.inspect.ClusterInspector;
 import dev.etcdj.etcdctl.inspect.MemberInspector;
 import dev.etcdj.etcdctl.inspect.MetricsPage;
-import dev.etcdj.etcdctl.text.SafeText;
 import dev.etcdj.etcdctl.top.ClusterActivity;
 import dev.etcdj.etcdctl.top.ClusterActivity.Latency;
 import dev.etcdj.etcdctl.top.ClusterActivity.MemberActivity;
 import dev.etcdj.etcdctl.top.ClusterReader;
 import dev.etcdj.etcdctl.top.ClusterReading;
 import dev.etcdj.proto.etcdjpb.WatchStreamInfo;
+import dev.etcdj.proto.text.SafeText;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -163,7 +163,7 @@ final class ClusterPanel {
     MetricsPage metrics = reading.metrics();
     Long started = metrics.whole("process_start_time_seconds");
     return new MemberRow(
-        SafeText.of(member.name()),
+        member.name(),
         Long.toHexString(reading.member().id()),
         SafeText.of(reading.endpoint()),
         role(member, activity),

@@ -2,7 +2,7 @@ package dev.etcdj.etcdctl.ui;
 
 import com.google.protobuf.ByteString;
 import dev.etcdj.etcdctl.text.RawText;
-import dev.etcdj.etcdctl.text.SafeText;
+import dev.etcdj.proto.text.SafeText;
 import java.util.HexFormat;
 
 /// A value in the two forms that the page shows. Neither hides anything: in `text`, invalid UTF-8

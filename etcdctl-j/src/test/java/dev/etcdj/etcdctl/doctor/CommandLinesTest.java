@@ -12,7 +12,7 @@ class CommandLinesTest {
   @Test
   void repeatsConnectionFlagsWithoutSecrets() {
     assertEquals(
-        "etcdctl-j --cacert=$'my ca' --endpoints=a:1,b:2 --user=app du",
+        "etcdctl-j --cacert='my ca' --endpoints=a:1,b:2 --user=app du",
         CommandLines.of(
                 Map.of(
                     "endpoints",
@@ -37,7 +37,7 @@ class CommandLinesTest {
         CommandLines.of(Map.of(), Map.of("ETCDCTL_ENDPOINTS", "a:1", "ETCDCTL_PASSWORD", "secret"));
     assertEquals("etcdctl-j du", commands.ctl("du"));
     assertEquals(
-        "ETCDCTL_ENDPOINTS=http://m2:2379 ETCDCTL_PASSWORD= etcdctl-j --user=root defrag",
+        "ETCDCTL_ENDPOINTS=http://m2:2379 ETCDCTL_PASSWORD='' etcdctl-j --user=root defrag",
         commands.asRoot().at(List.of(new Readings(2).checkup())).ctl("defrag"));
   }
 

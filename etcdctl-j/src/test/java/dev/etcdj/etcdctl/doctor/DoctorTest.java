@@ -237,7 +237,10 @@ class DoctorTest {
             c -> c.m2.last.add("etcdj_audit_dropped_lines_total", 3)),
         nothing("a prefix below its quota", c -> c.each(m -> quota(m, 89, true))),
         finds("warning prefix-quota", "only observed", c -> c.each(m -> quota(m, 150, false))),
-        finds("critical prefix-quota", "du $'/a b\\x1b/'", c -> c.each(m -> quota(m, 100, true))),
+        finds(
+            "critical prefix-quota",
+            "du '/a b'\"$(printf '\\33')\"'/'",
+            c -> c.each(m -> quota(m, 100, true))),
         finds(
             "warning prefix-quota m1",
             "--prefix-quota-file",

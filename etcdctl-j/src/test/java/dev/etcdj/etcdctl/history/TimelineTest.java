@@ -133,7 +133,7 @@ class TimelineTest {
     assertTrouble("100..100 800 of the 900 keys under /registry/pods/shop/ were deleted.");
     assertTrue(timeline().entries().getFirst().evidence().contains("The client was api:1."));
     assertEquals(
-        "Undo: etcdutl-j undo --revision 49 --through-revision 900 --last-values --overwrite --namespace shop",
+        "Undo: etcdutl-j undo --revision 49 --through-revision 900 --last-values --namespace shop",
         timeline().lines().getLast().strip());
   }
 
@@ -151,7 +151,7 @@ class TimelineTest {
     loss(1, "", 900, 50);
     assertTrouble("100..100 900 of the 900 keys of the store were deleted.");
     assertEquals(
-        "--revision 49 --through-revision 50 --last-values $''",
+        "--revision 49 --through-revision 50 --last-values ''",
         timeline().entries().getFirst().next());
   }
 

@@ -35,6 +35,12 @@ public record KeyChange(KeyValue before, KeyValue after) {
     return after.version() == 0 ? Kind.DELETE : Kind.CHANGE;
   }
 
+  /// Whether the write gives the key to a lease or takes it from one. If the key is a lock, that
+  /// changes who holds it.
+  public boolean changesLease() {
+    return before.lease() != after.lease();
+  }
+
   /// Whether the guarded write may be sent twice. A key never has the same revision again, but it
   /// can be absent again, so a second create could bring back what another client has deleted.
   boolean isRepeatable() {

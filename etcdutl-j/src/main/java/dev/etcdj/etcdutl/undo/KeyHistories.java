@@ -22,14 +22,16 @@ public final class KeyHistories implements Closeable {
   /// @param lastLease the lease of the last put
   /// @param earlierDelete the revision of the first delete, if it removed another value; else 0
   /// @param isDeletedLater the key stays absent, because it was deleted after the mistake
+  /// @param removesMark the write only stops a deletion that the mistake has begun
   record Choice(
       KeyValue wanted,
       long laterWrites,
       long lastLease,
       long earlierDelete,
-      boolean isDeletedLater) {
+      boolean isDeletedLater,
+      boolean removesMark) {
     Choice(KeyValue wanted, long laterWrites, long lastLease, long earlierDelete) {
-      this(wanted, laterWrites, lastLease, earlierDelete, false);
+      this(wanted, laterWrites, lastLease, earlierDelete, false, false);
     }
   }
 
@@ -269,14 +271,14 @@ public final class KeyHistories implements Closeable {
 
     Choice lastValue(KeyValue live) {
       if (isDeletedAfterMistake) {
-        return new Choice(live, 0, 0, 0, live.version() == 0);
+        return new Choice(live, 0, 0, 0, live.version() == 0, false);
       }
       if (last.version() != 0 && (live.version() == 0 || ObjectPreview.isMarked(live))) {
         // If the source ends too early, it does not tell whether the mistake took this key.
         if (!isTerminating && (hasWholeMistake || isWrittenAfterMistake)) {
-          return new Choice(live, 0, 0, 0, live.version() == 0);
+          return new Choice(live, 0, 0, 0, live.version() == 0, false);
         }
-        return new Choice(last, 0, 0, earlierDelete(last));
+        return new Choice(last, 0, 0, earlierDelete(last), false, !ObjectPreview.isMarked(last));
       }
       return deleted.version() == 0
           ? new Choice(live, 0, 0, 0)

@@ -8,7 +8,7 @@ import dev.etcdj.client.kv.KeyValue;
 import dev.etcdj.etcdctl.decode.DecodedValue;
 import dev.etcdj.etcdctl.decode.DocumentText;
 import dev.etcdj.etcdctl.decode.ValueDecoder;
-import dev.etcdj.etcdctl.text.SafeText;
+import dev.etcdj.proto.text.SafeText;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;

@@ -15,6 +15,8 @@ public interface UndoListener {
     NOT_ASKED,
     /// The wanted state has a lease that has ended.
     LEASE_ENDED,
+    /// The write would change the key's lease, and the operator has not asked for that.
+    LEASED,
     /// Another client has written the key since the plan was made.
     CONFLICT,
     /// The key is absent, but it may have been written and deleted again.

@@ -38,7 +38,10 @@ public final class UndoPlanner {
   }
 
   /// Plans the changes of the given kinds that lead to the states which `source` chooses.
-  public void undo(KeyHistories source, Set<KeyChange.Kind> kinds) throws IOException {
+  ///
+  /// @param changesLeases whether the plan may give keys to leases, and take keys from them
+  public void undo(KeyHistories source, Set<KeyChange.Kind> kinds, boolean changesLeases)
+      throws IOException {
     ByteString prefix = source.prefix();
     KeyCursor live = cluster.keys(prefix, 0);
     try (PlanFile.Output plan =
@@ -48,11 +51,18 @@ public final class UndoPlanner {
         KeyValue state = stateOf(firstKey(source.peekKey(), current), current);
         KeyHistories.Choice choice = source.choose(state);
         KeyChange change = new KeyChange(state, choice.wanted());
-        Outcome outcome =
-            add(plan, change, kinds.contains(change.kind()) ? Outcome.ACCEPTED : Outcome.NOT_ASKED);
+        Outcome asked = Outcome.ACCEPTED;
+        if (change.changesLease() && !changesLeases) {
+          asked = Outcome.LEASED;
+        } else if (!kinds.contains(change.kind()) && !choice.removesMark()) {
+          asked = Outcome.NOT_ASKED;
+        }
+        Outcome outcome = add(plan, change, asked);
+        long lastLease = choice.lastLease();
         if (choice.laterWrites() > 0
             && (outcome == Outcome.ACCEPTED
-                || (state.version() == 0 && !hasEnded(choice.lastLease())))) {
+                || (state.version() == 0
+                    && (lastLease == 0 || (changesLeases && !hasEnded(lastLease)))))) {
           listener.drops(state.key(), choice.laterWrites());
         }
         if (choice.isDeletedLater()) {

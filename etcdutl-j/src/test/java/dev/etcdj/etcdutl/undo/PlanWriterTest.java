@@ -116,7 +116,8 @@ class PlanWriterTest {
       keys.add(new KeyValue(PREFIX, 2, 3, 2, copyFromUtf8("dropped"), 0));
       keys.requireSameWrites(1, 3);
       UndoPlanner planner = new UndoPlanner(cluster, folder.resolve("plan"), _ -> true, listener);
-      assertThrows(KeyHistories.OtherClusterException.class, () -> planner.undo(keys, Set.of()));
+      assertThrows(
+          KeyHistories.OtherClusterException.class, () -> planner.undo(keys, Set.of(), false));
     }
   }
 
@@ -127,7 +128,8 @@ class PlanWriterTest {
       keys.add(new KeyValue(PREFIX, 2, 2, 1, copyFromUtf8("staging"), 0));
       keys.requireSameWrites(1, 2);
       UndoPlanner planner = new UndoPlanner(cluster, folder.resolve("plan"), _ -> true, listener);
-      assertThrows(KeyHistories.OtherClusterException.class, () -> planner.undo(keys, Set.of()));
+      assertThrows(
+          KeyHistories.OtherClusterException.class, () -> planner.undo(keys, Set.of(), false));
     }
   }
 

@@ -122,9 +122,10 @@ class UndoPropertyTest {
 
     Set<Kind> kinds = EnumSet.allOf(Kind.class);
     kinds.removeIf(kind -> kind != Kind.CREATE && random.nextInt(3) == 0);
+    boolean changesLeases = seed % 2 == 0;
     touched.clear();
     isDisturbed = true;
-    Map<String, KeyChange> shown = plan(target, kinds);
+    Map<String, KeyChange> shown = plan(target, kinds, changesLeases);
     for (String key : keys()) {
       Stored wanted = get(earlier, key);
       Stored seen = shown.containsKey(key) ? Stored.of(shown.get(key).before()) : get(model, key);
@@ -134,6 +135,7 @@ class UndoPropertyTest {
           key.startsWith(prefix)
               && !wanted.equals(seen)
               && wanted.lease != ending
+              && (changesLeases || wanted.lease == seen.lease)
               && kinds.contains(kind);
       assertTrue(shown.containsKey(key) ? isDue : !isDue || touched.contains(key), key);
       assertTrue(!shown.containsKey(key) || wanted.equals(Stored.of(shown.get(key).after())), key);
@@ -177,7 +179,8 @@ class UndoPropertyTest {
     return touched.contains(key) && !model.containsKey(key);
   }
 
-  private Map<String, KeyChange> plan(long target, Set<Kind> kinds) throws Exception {
+  private Map<String, KeyChange> plan(long target, Set<Kind> kinds, boolean changesLeases)
+      throws Exception {
     Map<String, KeyChange> shown = new TreeMap<>();
     UndoPlanner planner =
         planner(
@@ -195,7 +198,7 @@ class UndoPropertyTest {
         readSnapshot(keys);
       }
       keys.chooseState(target);
-      planner.undo(keys, kinds);
+      planner.undo(keys, kinds, changesLeases);
     }
     return shown;
   }

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 
 import com.google.errorprone.annotations.ThreadSafe;
 import dev.etcdj.proto.check.StorageException;
+import dev.etcdj.proto.text.ShellWords;
 import dev.etcdj.wal.io.FileStore;
 import dev.etcdj.wal.io.StoredFile;
 import java.io.IOException;
@@ -209,12 +210,12 @@ public final class Fence {
             + " Run `etcdutl-j set-aside --data-dir %s`, which keeps the data, and let this member"
             + " join the other cluster. If the take-over was a mistake, stop the other cluster and"
             + " run `%s` instead")
-        .formatted(replaced.revision(), dir.root(), liftCommand(dir));
+        .formatted(replaced.revision(), ShellWords.quote(dir.root().toString()), liftCommand(dir));
   }
 
   /// The command that lifts the marks in `dir`.
   public static String liftCommand(DataDir dir) {
-    return "etcdutl-j unfence --data-dir " + dir.root();
+    return "etcdutl-j unfence --data-dir " + ShellWords.quote(dir.root().toString());
   }
 
   private static @Nullable Mark readAtStart(FileStore files, DataDir dir, Path path)

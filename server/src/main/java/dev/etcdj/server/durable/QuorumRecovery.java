@@ -17,6 +17,7 @@ import dev.etcdj.mvcc.backend.ReadView;
 import dev.etcdj.mvcc.schema.Meta;
 import dev.etcdj.proto.check.InvariantViolation;
 import dev.etcdj.proto.check.StorageException;
+import dev.etcdj.proto.text.ShellWords;
 import dev.etcdj.raft.log.ConfState;
 import dev.etcdj.raft.log.Entry;
 import dev.etcdj.raft.log.EntryType;
@@ -134,7 +135,7 @@ public final class QuorumRecovery {
         ("cannot force a new cluster: %s. Keep this data directory, which may be the last copy. If no"
                 + " other member has the data, run `etcdutl-j snapshot restore %s --skip-hash-check"
                 + " --raise-revision` with a new --data-dir")
-            .formatted(reason, dir.db()));
+            .formatted(reason, ShellWords.quote(dir.db().toString())));
   }
 
   private WalRecovery raiseRevision(WalRecovery log, long applied) {

@@ -16,6 +16,7 @@ import dev.etcdj.etcdutl.undo.UndoListener.Outcome;
 import dev.etcdj.etcdutl.undo.UndoPlanner;
 import dev.etcdj.proto.check.StorageException;
 import dev.etcdj.proto.status.EtcdException;
+import dev.etcdj.proto.text.ShellWords;
 import dev.etcdj.server.config.ConfigException;
 import java.io.Console;
 import java.io.IOException;
@@ -42,6 +43,8 @@ public final class UndoCommand {
           .with(
               Flag.bool("overwrite", "Also put back the keys that have changed since"),
               Flag.bool("delete", "Also delete the keys that were created since"),
+              Flag.bool(
+                  "leased", "Also write the keys that have or had a lease, which may be locks"),
               Flag.bool("list-all", "List every key, not only 20 of each kind"),
               Flag.bool("yes", "Write without asking"),
               Flag.text("resume", "", "Write the rest of this plan of an earlier run"),
@@ -56,6 +59,7 @@ public final class UndoCommand {
   private final UndoSource source;
   private final boolean overwrites;
   private final boolean deletes;
+  private final boolean changesLeases;
   private final boolean listsAll;
   private final boolean isConfirmed;
   private final @Nullable Path resumed;
@@ -68,6 +72,7 @@ public final class UndoCommand {
     source = new UndoSource(line);
     overwrites = line.is("overwrite");
     deletes = line.is("delete");
+    changesLeases = line.is("leased");
     listsAll = line.is("list-all");
     isConfirmed = line.is("yes");
     resumed = line.has("resume") ? line.path("resume") : null;
@@ -131,7 +136,7 @@ public final class UndoCommand {
               new KeyHistories(
                   keys.prefix(), keys::contains, keys.namespaceKey(), scratch.path())) {
             source.read(context, cluster, histories, scratch.path(), preview);
-            planner.undo(histories, kinds());
+            planner.undo(histories, kinds(), changesLeases);
           }
         }
       } catch (IOException | UncheckedIOException | StorageException e) {
@@ -146,6 +151,7 @@ public final class UndoCommand {
         context.out.print("There is nothing to write.\n");
         if (source.isGiven()
             && preview.count(Outcome.NOT_ASKED) == 0
+            && preview.count(Outcome.LEASED) == 0
             && preview.count(Outcome.LEASE_ENDED) == 0) {
           context.out.print(
               preview.hasMatch()
@@ -205,7 +211,7 @@ public final class UndoCommand {
       CommandContext context, LiveCluster cluster, Path plan, long planned, Path kept)
       throws IOException {
     // The commands come first, because a signal may end the run at any time.
-    String arguments = UndoConnection.quote(kept.toString()) + connection.asArguments();
+    String arguments = ShellWords.quote(kept.toString()) + connection.asArguments();
     context.out.print(
         "To continue after an interruption: etcdutl-j undo --resume " + arguments + "\n");
     context.out.print("To take this back: etcdutl-j undo --revert " + arguments + "\n");

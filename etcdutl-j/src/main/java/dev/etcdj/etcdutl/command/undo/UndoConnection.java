@@ -8,6 +8,7 @@ import dev.etcdj.etcdctl.console.Failure;
 import dev.etcdj.etcdctl.flags.Arguments;
 import dev.etcdj.etcdctl.flags.Flag;
 import dev.etcdj.etcdctl.flags.GlobalFlags;
+import dev.etcdj.proto.text.ShellWords;
 import java.util.List;
 import java.util.Map;
 
@@ -37,13 +38,9 @@ final class UndoConnection {
     Map<String, String> flags = GlobalFlags.toRepeat(line.given(), console.environment());
     flags.remove("auth-jwt-token");
     StringBuilder words = new StringBuilder();
-    flags.forEach((name, value) -> words.append(' ').append(quote("--" + name + "=" + value)));
+    flags.forEach(
+        (name, value) -> words.append(' ').append(ShellWords.quote("--" + name + "=" + value)));
     return words.toString();
-  }
-
-  /// Quotes `word` for a shell, if it needs that.
-  static String quote(String word) {
-    return word.matches("[\\w@%+=:,./-]+") ? word : "'" + word.replace("'", "'\\''") + "'";
   }
 
   /// @throws Failure where etcdctl refuses the flags too

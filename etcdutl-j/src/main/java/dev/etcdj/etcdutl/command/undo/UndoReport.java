@@ -1,10 +1,8 @@
 package dev.etcdj.etcdutl.command.undo;
 
 import com.google.protobuf.ByteString;
-import com.google.protobuf.TextFormat;
 import dev.etcdj.etcdctl.decode.DecodedValue;
 import dev.etcdj.etcdctl.decode.ValueDecoder;
-import dev.etcdj.etcdctl.text.SafeText;
 import dev.etcdj.etcdutl.command.CommandContext;
 import dev.etcdj.etcdutl.undo.KeyChange;
 import dev.etcdj.etcdutl.undo.KeyChange.Kind;
@@ -12,6 +10,7 @@ import dev.etcdj.etcdutl.undo.ObjectPreview;
 import dev.etcdj.etcdutl.undo.RecentChanges;
 import dev.etcdj.etcdutl.undo.UndoListener;
 import dev.etcdj.etcdutl.undo.UndoListener.Outcome;
+import dev.etcdj.proto.text.SafeText;
 import java.io.PrintStream;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
@@ -72,13 +71,15 @@ final class UndoReport implements UndoListener {
       list("outcome unknown", change);
     } else if (outcome == Outcome.LEASE_ENDED && (listsAll || planned > 0)) {
       list("lease ended", change);
+    } else if (outcome == Outcome.LEASED && listsAll) {
+      list("left out, with a lease", change);
     } else if (outcome == Outcome.NOT_ASKED && change.kind() == Kind.CHANGE) {
       terminatingObjects += ObjectPreview.isMarked(change.before()) ? 1 : 0;
     } else if (outcome == Outcome.ACCEPTED && planned == 0) {
       countObject(change);
       // Keys with a lease are listed apart, so that many other keys cannot hide a lock.
       int kind = change.kind().ordinal();
-      boolean isLeased = change.after().lease() != 0;
+      boolean isLeased = change.changesLease();
       long number = isLeased ? ++leasedKeys[kind] : total - leasedKeys[kind];
       String label = (isLeased ? "with a lease: " : "") + change.kind().verb();
       if (listsAll || number <= LISTED_KEYS) {
@@ -116,7 +117,7 @@ final class UndoReport implements UndoListener {
   public void drops(ByteString key, long writes) {
     droppedWrites += writes;
     if (++droppedKeys <= LISTED_KEYS || listsAll) {
-      context.out.print("  later writes dropped  " + text(key) + "\n");
+      context.out.print("  later writes dropped  " + SafeText.of(key) + "\n");
     }
   }
 
@@ -124,7 +125,7 @@ final class UndoReport implements UndoListener {
   public void deletedLater(ByteString key) {
     keysDeletedLater++;
     if (listsAll) {
-      context.out.print("  deleted later  " + text(key) + "\n");
+      context.out.print("  deleted later  " + SafeText.of(key) + "\n");
     }
   }
 
@@ -132,7 +133,7 @@ final class UndoReport implements UndoListener {
   public void deletedAgain(ByteString key, long firstRevision) {
     firstOfRepeatedDeletes = Math.min(firstOfRepeatedDeletes, firstRevision);
     if (++keysDeletedAgain <= LISTED_KEYS || listsAll) {
-      context.out.print("  deleted more than once  " + text(key) + "\n");
+      context.out.print("  deleted more than once  " + SafeText.of(key) + "\n");
     }
   }
 
@@ -142,7 +143,7 @@ final class UndoReport implements UndoListener {
   }
 
   private void list(String label, KeyChange change) {
-    context.out.print("  " + label + "  " + text(change.key()) + "\n");
+    context.out.print("  " + label + "  " + SafeText.of(change.key()) + "\n");
   }
 
   void progress(Supplier<String> line) {
@@ -177,18 +178,15 @@ final class UndoReport implements UndoListener {
         count(Outcome.NOT_ASKED, Kind.CHANGE), "changed since then, which --overwrite puts back");
     leftOut(count(Outcome.NOT_ASKED, Kind.DELETE), "created since then, which --delete removes");
     leftOut(keysDeletedLater, "deleted after --through-revision");
+    leftOut(
+        count(Outcome.LEASED),
+        "with a lease, which --leased writes too; a lock among them would change its holder");
     leftOut(count(Outcome.LEASE_ENDED), "whose lease has ended");
     leftOut(count(Outcome.CONFLICT), "that another client has written meanwhile");
     leftOut(count(Outcome.UNKNOWN), "that may have been written, and deleted again");
     leftOut(
         count(Outcome.TOO_LARGE),
         "too large for a guarded write; raise the members' --max-request-bytes");
-    long leased = Arrays.stream(leasedKeys).sum();
-    if (leased > 0) {
-      context.out.printf(
-          "With a lease: %s of the plan. A lock among them would be held again; --match can leave it out.\n",
-          keys(leased));
-    }
     if (droppedWrites > 0) {
       context.out.printf(
           "Dropped: %s later %s to %s. With --last-values, a key that is gone gets its last value.\n",
@@ -238,7 +236,7 @@ final class UndoReport implements UndoListener {
           burst.kind().verb(),
           burst.keys(),
           "--revision " + (burst.firstRevision() - 1),
-          text(burst.firstKey())
+          SafeText.of(burst.firstKey())
               + (burst.lastRevision() == burst.firstRevision()
                   ? ""
                   : " (one by one, up to revision " + burst.lastRevision() + ")"));
@@ -250,18 +248,5 @@ final class UndoReport implements UndoListener {
 
   static String keys(long count) {
     return count + (count == 1 ? " key" : " keys");
-  }
-
-  /// Escapes a key that could break the line or control the terminal.
-  private static String text(ByteString key) {
-    String text = key.toStringUtf8();
-    boolean isPlain =
-        key.isValidUtf8()
-            && text.codePoints()
-                .noneMatch(
-                    point ->
-                        Character.isISOControl(point)
-                            || Character.getType(point) == Character.FORMAT);
-    return isPlain ? text : '"' + TextFormat.escapeBytes(key) + '"';
   }
 }

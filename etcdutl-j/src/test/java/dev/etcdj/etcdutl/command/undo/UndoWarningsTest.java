@@ -124,12 +124,51 @@ class UndoWarningsTest {
     for (int i = 0; i < 22; i++) {
       put("/a" + i, "1");
     }
-    long lease = client.lease().grant(600).join().id();
-    PutRequest lock = PutRequest.of(copyFromUtf8("/lock"), copyFromUtf8("")).withLease(lease);
-    long before = client.kv().put(lock).join().header().revision();
+    long before = lock("/lock");
     delete("/");
 
-    assertUndo("/ --revision " + before, 1, "with a lease: create  /lock", "With a lease: 1 key");
+    assertUndo("/ --leased --revision " + before, 1, "with a lease: create  /lock");
+  }
+
+  @Test
+  void noLockChangesItsHolder() {
+    lock("/passed-on");
+    long before = lock("/released");
+    delete("/");
+    lock("/passed-on");
+    lock("/taken");
+
+    for (String flags : List.of("--overwrite --delete", "--overwrite --last-values")) {
+      assertUndo(
+          "/ --yes --revision " + before + " " + flags, 0, "with a lease", "nothing to write");
+    }
+    assertUndo(
+        "/ --leased --overwrite --delete --revision " + before,
+        1,
+        "Plan: 1 to create, 1 to change, 1 to delete");
+  }
+
+  /// The flags are those that `doctor` prints.
+  @Test
+  void aSecondUndoOfANamespaceKeepsTheLaterWrites() {
+    String marked = NAMESPACE.formatted("\"deletionTimestamp\":\"2026-01-01T00:00:00Z\"");
+    put("/registry/namespaces/shop", NAMESPACE.formatted(""));
+    put("/registry/configmaps/shop/a", "first");
+    put("/registry/pods/shop/gone", NAMESPACE.formatted(""));
+    long before = put("/registry/pods/shop/slow", NAMESPACE.formatted(""));
+    put("/registry/namespaces/shop", marked);
+    put("/registry/pods/shop/slow", marked);
+    delete("/registry/pods/shop/gone");
+    long last = delete("/registry/configmaps/");
+    String line =
+        "--yes --revision %s --through-revision %s --last-values --namespace shop"
+            .formatted(before, last);
+    assertUndo(line, 0, "Written: 2 created, 2 changed");
+
+    put("/registry/configmaps/shop/a", "updated");
+    put("/registry/pods/shop/gone", marked);
+    put("/registry/pods/shop/slow", marked);
+    assertUndo(line, 0, "nothing to write");
   }
 
   @Test
@@ -174,6 +213,12 @@ class UndoWarningsTest {
 
   private long put(String key, String value) {
     PutRequest request = PutRequest.of(copyFromUtf8(key), copyFromUtf8(value));
+    return client.kv().put(request).join().header().revision();
+  }
+
+  private long lock(String key) {
+    long lease = client.lease().grant(600).join().id();
+    PutRequest request = PutRequest.of(copyFromUtf8(key), copyFromUtf8("")).withLease(lease);
     return client.kv().put(request).join().header().revision();
   }
 

@@ -1,5 +1,7 @@
 package dev.etcdj.server.durable.joinfiles;
 
+import dev.etcdj.proto.text.ShellWords;
+
 /// What `etcdutl-j` asks of a running member, through a file in its data directory. The member
 /// obeys only if its own advice is that step, unless the request is forced.
 public enum OperatorRequest {
@@ -20,8 +22,6 @@ public enum OperatorRequest {
   }
 
   public String command(String dataDir) {
-    boolean plain = dataDir.matches("[\\w./+:@-]*");
-    return "etcdutl-j %s --data-dir=%s"
-        .formatted(label, plain ? dataDir : "'" + dataDir.replace("'", "'\\''") + "'");
+    return "etcdutl-j %s --data-dir=%s".formatted(label, ShellWords.quote(dataDir));
   }
 }

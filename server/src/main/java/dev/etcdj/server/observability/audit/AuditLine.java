@@ -18,7 +18,7 @@ import dev.etcdj.proto.etcdserverpb.RangeRequest;
 import dev.etcdj.proto.etcdserverpb.RequestOp;
 import dev.etcdj.proto.etcdserverpb.TxnRequest;
 import dev.etcdj.proto.etcdserverpb.WatchCreateRequest;
-import dev.etcdj.proto.text.LogText;
+import dev.etcdj.proto.text.SafeText;
 import dev.etcdj.server.observability.requests.RequestText;
 import dev.etcdj.server.observability.requests.RequestedRange;
 import java.nio.charset.StandardCharsets;
@@ -212,6 +212,6 @@ final class AuditLine {
 
   /// The line, with its line feed.
   byte[] toBytes() {
-    return (LogText.escape(json.toString()) + "\n").getBytes(StandardCharsets.UTF_8);
+    return (SafeText.json(json.toString()) + "\n").getBytes(StandardCharsets.UTF_8);
   }
 }

@@ -5,7 +5,7 @@ import ch.qos.logback.classic.spi.ThrowableProxyUtil;
 import ch.qos.logback.core.encoder.EncoderBase;
 import com.google.gson.FormattingStyle;
 import com.google.gson.stream.JsonWriter;
-import dev.etcdj.proto.text.LogText;
+import dev.etcdj.proto.text.SafeText;
 import java.io.IOException;
 import java.io.StringWriter;
 import java.io.UncheckedIOException;
@@ -38,10 +38,10 @@ final class ConsoleLineEncoder extends EncoderBase<ILoggingEvent> {
       line.append('\t').append(event.getLoggerName());
     }
     line.append('\t').append(LineParts.caller(event));
-    line.append('\t').append(LogText.escape(String.valueOf(event.getFormattedMessage())));
+    line.append('\t').append(SafeText.json(String.valueOf(event.getFormattedMessage())));
     String fields = fields(event);
     if (!fields.equals("{}")) {
-      line.append('\t').append(LogText.escape(fields));
+      line.append('\t').append(SafeText.json(fields));
     }
     line.append('\n');
     if (event.getThrowableProxy() != null) {
@@ -59,7 +59,7 @@ final class ConsoleLineEncoder extends EncoderBase<ILoggingEvent> {
         tabs++;
       }
       line.repeat('\t', first || part.startsWith("Caused by: ") ? 0 : Math.max(1, tabs));
-      line.append(LogText.escape(part.substring(tabs))).append('\n');
+      line.append(SafeText.json(part.substring(tabs))).append('\n');
       first = false;
     }
   }

@@ -4,7 +4,7 @@ import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.classic.spi.ThrowableProxyUtil;
 import ch.qos.logback.core.encoder.EncoderBase;
 import com.google.gson.stream.JsonWriter;
-import dev.etcdj.proto.text.LogText;
+import dev.etcdj.proto.text.SafeText;
 import java.io.IOException;
 import java.io.StringWriter;
 import java.io.UncheckedIOException;
@@ -46,6 +46,6 @@ public final class JsonLineEncoder extends EncoderBase<ILoggingEvent> {
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
-    return LogText.escape(text.toString()).concat("\n").getBytes(StandardCharsets.UTF_8);
+    return SafeText.json(text.toString()).concat("\n").getBytes(StandardCharsets.UTF_8);
   }
 }

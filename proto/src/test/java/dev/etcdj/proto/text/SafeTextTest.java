@@ -1,4 +1,4 @@
-package dev.etcdj.etcdctl.text;
+package dev.etcdj.proto.text;
 
 import static com.google.protobuf.ByteString.copyFromUtf8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import com.google.protobuf.ByteString;
 import org.junit.jupiter.api.Test;
 
-/// Guarantee: no key reaches a terminal or a shell as anything but text.
+/// Guarantee: no key reaches a terminal as anything but text.
 class SafeTextTest {
   @Test
   void controlCharactersAreEscaped() {
@@ -18,10 +18,14 @@ class SafeTextTest {
   }
 
   @Test
-  void aKeyIsOneWordOfACommand() {
-    assertEquals("/registry/pods/", SafeText.shellWord("/registry/pods/"));
-    assertEquals("$'a\\'; $(b) \\\\'", SafeText.shellWord("a'; $(b) \\"));
-    assertEquals("$''", SafeText.shellWord(""));
+  void aByteThatIsNoUtf8IsShownAsThatByte() {
+    assertEquals("a\\xff", SafeText.of("a" + (char) 0xdcff));
+  }
+
+  @Test
+  void jsonHasOnlyItsOwnEscapes() {
+    String tag = Character.toString(0xe0041);
+    assertEquals("é\\u007f\\udb40\\udc41\\n", SafeText.json("é\177" + tag + "\\n"));
   }
 
   @Test
