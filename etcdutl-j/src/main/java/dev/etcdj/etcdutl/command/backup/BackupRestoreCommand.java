@@ -4,6 +4,7 @@ import com.google.gson.JsonObject;
 import dev.etcdj.etcdctl.console.Failure;
 import dev.etcdj.etcdctl.flags.Arguments;
 import dev.etcdj.etcdctl.flags.Flag;
+import dev.etcdj.etcdctl.flags.TimeFlag;
 import dev.etcdj.etcdutl.command.CommandContext;
 import dev.etcdj.etcdutl.command.ExpireLeasesFlag;
 import dev.etcdj.etcdutl.command.NewMemberFlags;
@@ -164,7 +165,8 @@ public final class BackupRestoreCommand {
           ? null
           : new RestoreTarget(RestoreTarget.Unit.REVISION, revision, timeline);
     }
-    Instant at = TimeFlag.parse(time, InstantSource.system().instant(), ZoneId.systemDefault());
+    Instant at =
+        TimeFlag.parse("--time", time, InstantSource.system().instant(), ZoneId.systemDefault());
     return new RestoreTarget(RestoreTarget.Unit.TIME_MILLIS, at.toEpochMilli(), timeline);
   }
 

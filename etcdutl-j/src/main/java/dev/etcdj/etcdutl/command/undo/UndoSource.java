@@ -4,9 +4,9 @@ import dev.etcdj.client.transport.ResponseHeader;
 import dev.etcdj.etcdctl.console.Failure;
 import dev.etcdj.etcdctl.flags.Arguments;
 import dev.etcdj.etcdctl.flags.Flag;
+import dev.etcdj.etcdctl.flags.TimeFlag;
 import dev.etcdj.etcdutl.command.CommandContext;
 import dev.etcdj.etcdutl.command.backup.BackupLocation;
-import dev.etcdj.etcdutl.command.backup.TimeFlag;
 import dev.etcdj.etcdutl.command.undo.UndoVersions.Extent;
 import dev.etcdj.etcdutl.offline.OfflineException;
 import dev.etcdj.etcdutl.offline.ScratchFolder;
@@ -122,17 +122,15 @@ final class UndoSource {
     Failure.require(
         !hasSince || (backupUrl != null && !hasPoint()),
         "--since is for the list of a backup's changes; to go back, give --time");
-    try {
-      listStart = TimeFlag.parse(since, now, ZoneId.systemDefault());
-    } catch (Failure refusal) {
-      throw new Failure(refusal.exitCode(), refusal.text().replace("--time", "--since"));
-    }
+    listStart = TimeFlag.parse("--since", since, now, ZoneId.systemDefault());
     Failure.require(backupUrl == null || !backupUrl.isEmpty(), "--backup-url is empty");
     Failure.require(
         backupUrl != null || (timeline == 0 && !hasBackupFlags),
         "--timeline and the other flags of a backup need --backup-url");
     if (time != null) {
-      instant = TimeFlag.parse(time, now, ZoneId.systemDefault()).truncatedTo(ChronoUnit.MILLIS);
+      instant =
+          TimeFlag.parse("--time", time, now, ZoneId.systemDefault())
+              .truncatedTo(ChronoUnit.MILLIS);
       Failure.require(
           !instant.isAfter(now), "--time is in the future: this machine's time is " + now);
     }

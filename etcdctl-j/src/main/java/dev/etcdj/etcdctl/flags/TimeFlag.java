@@ -1,8 +1,8 @@
-package dev.etcdj.etcdutl.command.backup;
+package dev.etcdj.etcdctl.flags;
 
 import dev.etcdj.etcdctl.console.Failure;
+import dev.etcdj.proto.text.DurationParser;
 import java.time.DateTimeException;
-import java.time.Duration;
 import java.time.Instant;
 import java.time.LocalDateTime;
 import java.time.LocalTime;
@@ -20,17 +20,20 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/// Reads the value of `--time`: what `date` prints in English, a duration before now, or a time of
-/// day as `doctor` prints it. A date without a clear zone is refused, because a wrong guess
-/// restores another state.
+/// Reads the value of a flag such as `--time` or `--at`, in both tools: what `date` prints in
+/// English, a duration before now, or a time of day as `doctor` prints it. A date without a clear
+/// zone is refused, because a wrong guess restores another state.
 public final class TimeFlag {
   private static final String EXAMPLES =
-      "--time must be a time such as 15:04 or 2026-01-02T15:04:05Z, the output of `date`, or a duration"
+      "must be a time such as 15:04 or 2026-01-02T15:04:05Z, the output of `date`, or a duration"
           + " before now such as 10m";
 
-  private static final String TERM =
-      "(\\d{1,9}(?:\\.\\d{1,9})?) ?(days?|d|hours?|h|minutes?|mins?|m|seconds?|secs?|s)(?![a-z]) ?";
-  private static final Pattern AGO = Pattern.compile("-?(" + TERM + ")+(ago)?");
+  private static final Pattern AGO = Pattern.compile("(?i)-?((?:[\\d.]+ ?[a-zµ]+ ?)+?)(?:ago)?");
+
+  /// The spaces of a duration, and the rest of a unit that is spelled out.
+  private static final Pattern UNIT_WORDS =
+      Pattern.compile(" |(?<=[dhms])(ay|our|inute|in|econd|ec)s?");
+
   private static final Pattern TIME_OF_DAY =
       Pattern.compile("((?:[01]?\\d|2[0-3])(?::[0-5]\\d){1,2}) ?(Z|UTC|[+-]\\d\\d(?::?\\d\\d)?)?");
   private static final Pattern EPOCH = Pattern.compile("@?(\\d{9,11})(?:\\.(\\d{1,9}))?");
@@ -89,14 +92,22 @@ public final class TimeFlag {
   }
 
   /// Whether the value's meaning depends on when it is read.
-  static boolean isRelative(String value) {
-    return AGO.matcher(tidy(value).toLowerCase(Locale.ROOT)).matches()
-        || TIME_OF_DAY.matcher(tidy(value)).matches();
+  public static boolean isRelative(String value) {
+    return AGO.matcher(tidy(value)).matches() || TIME_OF_DAY.matcher(tidy(value)).matches();
   }
 
+  /// @param flag its name for the errors, such as `--time`
   /// @param here the machine's zone, which decides what its own abbreviations mean
-  public static Instant parse(String value, Instant now, ZoneId here) {
-    String text = tidy(value);
+  /// @throws Failure if the value is no time, or an unclear one
+  public static Instant parse(String flag, String value, Instant now, ZoneId here) {
+    try {
+      return parse(tidy(value), now, here);
+    } catch (IllegalArgumentException e) {
+      throw new Failure(Failure.BAD_ARGS, flag + " " + e.getMessage());
+    }
+  }
+
+  private static Instant parse(String text, Instant now, ZoneId here) {
     Matcher clock = TIME_OF_DAY.matcher(text);
     if (clock.matches()) {
       ZoneId zone =
@@ -108,8 +119,9 @@ public final class TimeFlag {
           now,
           zone);
     }
-    if (isRelative(text)) {
-      return now.minus(duration(text.toLowerCase(Locale.ROOT)));
+    Matcher ago = AGO.matcher(text);
+    if (ago.matches()) {
+      return now.minusNanos(nanos(ago.group(1).toLowerCase(Locale.ROOT)));
     }
     Matcher epoch = EPOCH.matcher(text);
     if (epoch.matches()) {
@@ -123,7 +135,7 @@ public final class TimeFlag {
     Matcher zoned = ZONED.matcher(text);
     if (!zoned.matches()) {
       var _ = local(text);
-      throw refused("--time has no zone: add Z for UTC, or an offset such as +02:00");
+      throw new IllegalArgumentException("has no zone: add Z for UTC, or an offset such as +02:00");
     }
     LocalDateTime time = local(zoned.group(1) + (zoned.group(3) == null ? "" : zoned.group(3)));
     return time.toInstant(offset(zoned.group(2), time, here));
@@ -134,8 +146,8 @@ public final class TimeFlag {
     LocalDateTime today = LocalDateTime.ofInstant(now, zone).with(time);
     LocalDateTime last = today.atZone(zone).toInstant().isAfter(now) ? today.minusDays(1) : today;
     if (zone.getRules().getValidOffsets(last).size() != 1) {
-      throw refused(
-          "--time lies in a change of daylight saving time: add an offset such as +02:00");
+      throw new IllegalArgumentException(
+          "lies in a change of daylight saving time: add an offset such as +02:00");
     }
     return last.atZone(zone).toInstant();
   }
@@ -144,20 +156,12 @@ public final class TimeFlag {
     return value.strip().replaceAll("\\s+", " ");
   }
 
-  private static Duration duration(String text) {
-    Duration sum = Duration.ZERO;
-    for (Matcher term = Pattern.compile(TERM).matcher(text); term.find(); ) {
-      Duration unit =
-          switch (term.group(2).charAt(0)) {
-            case 'd' -> Duration.ofDays(1);
-            case 'h' -> Duration.ofHours(1);
-            case 'm' -> Duration.ofMinutes(1);
-            default -> Duration.ofSeconds(1);
-          };
-      sum =
-          sum.plusMillis(Math.round(Double.parseDouble(term.group(1)) * (double) unit.toMillis()));
+  private static long nanos(String duration) {
+    try {
+      return DurationParser.parseWithDays(UNIT_WORDS.matcher(duration).replaceAll(""));
+    } catch (IllegalArgumentException _) {
+      throw new IllegalArgumentException(EXAMPLES);
     }
-    return sum;
   }
 
   private static LocalDateTime local(String text) {
@@ -168,7 +172,7 @@ public final class TimeFlag {
         // The next one may fit.
       }
     }
-    throw refused(EXAMPLES);
+    throw new IllegalArgumentException(EXAMPLES);
   }
 
   private static ZoneOffset offset(String zone, LocalDateTime time, ZoneId here) {
@@ -176,7 +180,7 @@ public final class TimeFlag {
       try {
         return ZoneOffset.of(zone);
       } catch (DateTimeException _) {
-        throw refused(EXAMPLES);
+        throw new IllegalArgumentException(EXAMPLES);
       }
     }
     DateTimeFormatter abbreviation = DateTimeFormatter.ofPattern("z", Locale.US);
@@ -187,14 +191,10 @@ public final class TimeFlag {
     }
     Integer hours = ZONES.get(zone);
     if (hours == null) {
-      throw refused(
-          "--time has the zone %s, which is unknown or has several meanings: give an offset such as +02:00"
+      throw new IllegalArgumentException(
+          "has the zone %s, which is unknown or has several meanings: give an offset such as +02:00"
               .formatted(zone));
     }
     return ZoneOffset.ofHours(hours);
-  }
-
-  private static Failure refused(String text) {
-    return new Failure(Failure.BAD_ARGS, text);
   }
 }

@@ -1,4 +1,4 @@
-package dev.etcdj.etcdutl.command.backup;
+package dev.etcdj.etcdctl.flags;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -42,10 +42,13 @@ class TimeFlagTest {
         "5:04:05 -10:00",
         "1h30m ago",
         "90 minutes ago",
+        "1 hour 30 mins",
+        "0.0625d",
+        "5400000ms",
         "-5400s"
       })
   void allSpellingsGiveTheSameTime(String value) {
-    assertEquals(Instant.parse("2026-01-02T15:04:05Z"), TimeFlag.parse(value, NOW, UTC));
+    assertEquals(Instant.parse("2026-01-02T15:04:05Z"), TimeFlag.parse("--time", value, NOW, UTC));
   }
 
   @ParameterizedTest
@@ -54,7 +57,7 @@ class TimeFlagTest {
       value = {
         "''                           | must be",
         "10                           | must be",
-        "10ms                         | must be",
+        "10y                          | must be",
         "2026-01-02                   | must be",
         "2026-02-30T15:04:05Z         | must be",
         "Sat Jan  2 15:04:05 UTC 2026 | must be",
@@ -64,18 +67,21 @@ class TimeFlagTest {
         "Fri Jan  2 15:04:05 CST 2026 | several meanings"
       })
   void anUnclearValueIsRefused(String value, String why) {
-    Failure failure = assertThrows(Failure.class, () -> TimeFlag.parse(value, NOW, UTC));
+    Failure failure = assertThrows(Failure.class, () -> TimeFlag.parse("--time", value, NOW, UTC));
     assertTrue(failure.text().contains(why), failure.text());
   }
 
   @Test
   void aTimeOfDayIsItsLatestOccurrenceInTheMachinesZone() {
     ZoneId berlin = ZoneId.of("Europe/Berlin");
-    assertEquals(Instant.parse("2026-01-02T04:53:00Z"), TimeFlag.parse("05:53", NOW, berlin));
-    assertEquals(Instant.parse("2026-01-01T22:59:00Z"), TimeFlag.parse("23:59", NOW, berlin));
+    assertEquals(
+        Instant.parse("2026-01-02T04:53:00Z"), TimeFlag.parse("--time", "05:53", NOW, berlin));
+    assertEquals(
+        Instant.parse("2026-01-01T22:59:00Z"), TimeFlag.parse("--time", "23:59", NOW, berlin));
     assertThrows(
-        Failure.class, () -> TimeFlag.parse("2:30", Instant.parse("2026-10-25T08:00:00Z"), berlin));
-    assertThrows(Failure.class, () -> TimeFlag.parse("24:30", NOW, berlin));
+        Failure.class,
+        () -> TimeFlag.parse("--time", "2:30", Instant.parse("2026-10-25T08:00:00Z"), berlin));
+    assertThrows(Failure.class, () -> TimeFlag.parse("--time", "24:30", NOW, berlin));
   }
 
   @Test
@@ -83,9 +89,9 @@ class TimeFlagTest {
     String printed = "Fri Jan  2 15:04:05 CST 2026";
     assertEquals(
         Instant.parse("2026-01-02T21:04:05Z"),
-        TimeFlag.parse(printed, NOW, ZoneId.of("America/Chicago")));
+        TimeFlag.parse("--time", printed, NOW, ZoneId.of("America/Chicago")));
     assertEquals(
         Instant.parse("2026-01-02T07:04:05Z"),
-        TimeFlag.parse(printed, NOW, ZoneId.of("Asia/Shanghai")));
+        TimeFlag.parse("--time", printed, NOW, ZoneId.of("Asia/Shanghai")));
   }
 }
