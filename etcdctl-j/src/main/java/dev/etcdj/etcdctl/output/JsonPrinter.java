@@ -45,8 +45,8 @@ import org.jspecify.annotations.Nullable;
 
 /// One line of JSON per answer, in the order and with the names of etcd's own structures.
 ///
-/// The fields are listed here, because loading protobuf's descriptors would make a command half as
-/// slow again (ADR 39).
+/// The fields are listed here, because loading protobuf's descriptors would add half to the time
+/// of a command (ADR 42).
 final class JsonPrinter extends Printer {
   private final Console console;
   private final boolean hex;
