@@ -8,7 +8,6 @@ import dev.etcdj.mvcc.backend.WriteBatch;
 import java.util.Arrays;
 import java.util.TreeMap;
 import java.util.function.BiConsumer;
-import org.jspecify.annotations.Nullable;
 
 /// Bucket `meta`: how far the raft log has been applied. Two more of its rows, how far compaction
 /// has come, are those of [dev.etcdj.mvcc.compaction.CompactionMarks].
@@ -63,11 +62,6 @@ public final class Meta {
   /// Whether `key` is of the row with the last applied entry's index.
   public static boolean isConsistentIndex(byte[] key) {
     return Arrays.equals(key, CONSISTENT_INDEX);
-  }
-
-  /// JSON, or null.
-  public static byte @Nullable [] confState(ReadView view) {
-    return view.get(Bucket.META, CONF_STATE);
   }
 
   /// Sets the raft configuration. `json` is given away.

@@ -38,12 +38,6 @@ public final class NamedRows {
     batch.delete(bucket, key(name));
   }
 
-  /// Value of the row of `name`, or null.
-  public static byte @Nullable [] get(ReadView view, Bucket bucket, ByteString name) {
-    byte[] key = key(name);
-    byte[] value = view.get(bucket, key);
-    return value == null ? null : value(key, value);
-  }
 
   /// All rows, in order of their names; held in memory together, as there are few.
   public static void forEach(ReadView view, Bucket bucket, BiConsumer<ByteString, byte[]> row) {

@@ -50,11 +50,6 @@ public final class RowKeys {
     return Longs.bytes(id);
   }
 
-  /// Id of a lease's key.
-  public static long leaseId(byte[] key) {
-    return Longs.read(key, 0);
-  }
-
   /// In [Bucket#ALARM], without a value.
   public static byte[] alarm(AlarmMember alarm) {
     return alarm.toByteArray();

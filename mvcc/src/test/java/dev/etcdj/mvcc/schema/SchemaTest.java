@@ -17,8 +17,10 @@ import dev.etcdj.mvcc.backend.WriteBatch;
 import dev.etcdj.proto.etcdserverpb.AlarmMember;
 import dev.etcdj.proto.etcdserverpb.AlarmType;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 /// The bytes of etcd's schema, taken from its description (peer protocol §7, KV-113).
@@ -52,7 +54,7 @@ final class SchemaTest {
     try (ReadView empty = backend.read()) {
       assertEquals(0, Meta.consistentIndex(empty));
       assertEquals(0, Meta.term(empty));
-      assertNull(Meta.confState(empty));
+      assertNull(empty.get(Bucket.META, "confState".getBytes(UTF_8)));
     }
     WriteBatch batch = backend.begin();
     Meta.putApplied(batch, 258, 3);
@@ -63,14 +65,15 @@ final class SchemaTest {
     try (ReadView view = backend.read()) {
       assertEquals(258, Meta.consistentIndex(view));
       assertEquals(3, Meta.term(view));
-      assertEquals(hex("{\"voters\":[1]}".getBytes(UTF_8)), hex(Meta.confState(view)));
+      assertEquals(
+          hex("{\"voters\":[1]}".getBytes(UTF_8)),
+          hex(view.get(Bucket.META, "confState".getBytes(UTF_8))));
     }
   }
 
   @Test
   void rowKeysAreEtcds() {
     assertEquals("fffffffffffffffe", hex(RowKeys.lease(-2)));
-    assertEquals(-2, RowKeys.leaseId(RowKeys.lease(-2)));
     assertEquals(hex("8e9e05c52164694d".getBytes(UTF_8)), hex(RowKeys.member(0x8e9e05c52164694dL)));
     assertEquals(hex("ab".getBytes(UTF_8)), hex(RowKeys.member(0xab)));
     assertEquals(0x8e9e05c52164694dL, RowKeys.memberId(RowKeys.member(0x8e9e05c52164694dL)));
@@ -96,10 +99,10 @@ final class SchemaTest {
     List<ByteString> listed = new ArrayList<>();
     try (ReadView view = backend.read()) {
       for (ByteString name : names) {
-        byte[] value = NamedRows.get(view, Bucket.AUTH_USERS, name);
+        byte[] value = user(view, name);
         assertArrayEquals(new byte[] {(byte) names.indexOf(name)}, value);
       }
-      assertNull(NamedRows.get(view, Bucket.AUTH_USERS, ByteString.copyFromUtf8("a".repeat(513))));
+      assertNull(user(view, ByteString.copyFromUtf8("a".repeat(513))));
       NamedRows.forEach(
           view,
           Bucket.AUTH_USERS,
@@ -113,7 +116,13 @@ final class SchemaTest {
     NamedRows.delete(removal, Bucket.AUTH_USERS, last);
     removal.publish();
     try (ReadView view = backend.read()) {
-      assertNull(NamedRows.get(view, Bucket.AUTH_USERS, last));
+      assertNull(user(view, last));
     }
+  }
+
+  private static byte[] user(ReadView view, ByteString name) {
+    Map<ByteString, byte[]> users = new HashMap<>();
+    NamedRows.forEach(view, Bucket.AUTH_USERS, users::put);
+    return users.get(name);
   }
 }

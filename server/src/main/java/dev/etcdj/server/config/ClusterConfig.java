@@ -99,11 +99,6 @@ public record ClusterConfig(
     return starting(initialMembers, token, State.EXISTING, forceNew);
   }
 
-  /// The same settings with [#forceNew].
-  public ClusterConfig forcingNew() {
-    return starting(initialMembers, token, state, true);
-  }
-
   private ClusterConfig starting(
       SequencedMap<String, List<URI>> members, String newToken, State newState, boolean force) {
     return new ClusterConfig(

@@ -16,6 +16,7 @@ import dev.etcdj.raft.log.ConfState;
 import dev.etcdj.raft.log.HardState;
 import dev.etcdj.raft.log.Snapshot;
 import dev.etcdj.server.config.ServerConfig;
+import dev.etcdj.server.durable.snapshot.BboltSnapshots;
 import dev.etcdj.server.durable.snapshot.StoreSnapshot;
 import dev.etcdj.wal.Wal;
 import dev.etcdj.wal.WalConfig;
@@ -82,7 +83,7 @@ class RefetchPromisesTest {
       }
       Meta.putApplied(batch, STATE.index(), STATE.term());
       batch.publish();
-      try (StoreSnapshot copy = StoreSnapshot.write(folder, STATE, backend.read())) {
+      try (StoreSnapshot copy = BboltSnapshots.write(folder, STATE, backend.read())) {
         if (breaksOff) {
           out.write(copy.read(0, 1000));
           throw new IOException("the other member is gone");

@@ -35,6 +35,7 @@ import dev.etcdj.server.durable.MemberLog;
 import dev.etcdj.server.durable.MemberStorage;
 import dev.etcdj.server.durable.RunningCluster;
 import dev.etcdj.server.durable.StartException;
+import dev.etcdj.server.durable.snapshot.BboltSnapshots;
 import dev.etcdj.server.durable.snapshot.SnapshotFiles;
 import dev.etcdj.server.durable.snapshot.StoreSnapshot;
 import dev.etcdj.server.embed.EtcdServer;
@@ -191,7 +192,7 @@ class DamagedFilesTest {
               dev.etcdj.mvcc.schema.Meta.term(view),
               ClusterMembership.confState(ClusterMembership.members(view)),
               Bytes.EMPTY);
-      StoreSnapshot written = StoreSnapshot.write(target.snap(), state, backend.read());
+      StoreSnapshot written = BboltSnapshots.write(target.snap(), state, backend.read());
       try (var in = new java.io.ByteArrayInputStream(written.read(0, 1 << 30))) {
         new SnapshotFiles(target.snap()).receive(state.index(), in, () -> 0);
       }

@@ -13,12 +13,8 @@ public record ProcessMemory(long heapBytes, long directBytes) {
   private static final long JVM_BYTES = 128L << 20;
 
   /// From the JVM's settings and the memory of the machine or container.
-  public static ProcessMemory ofThisProcess() {
-    return ofThisProcess(0);
-  }
-
-  /// The same where the process may take `limitBytes` in all; 0: no limit of its own.
   ///
+  /// @param limitBytes what the process may take in all; 0: no limit of its own
   /// @throws IllegalArgumentException when the heap alone may take more
   public static ProcessMemory ofThisProcess(long limitBytes) {
     long heap = Runtime.getRuntime().maxMemory();

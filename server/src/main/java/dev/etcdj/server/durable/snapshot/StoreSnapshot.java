@@ -27,27 +27,13 @@ public final class StoreSnapshot implements SnapshotSource {
   private final Snapshot metadata;
   private final Path file;
 
-  private StoreSnapshot(Snapshot metadata, Path file) {
+  StoreSnapshot(Snapshot metadata, Path file) {
     this.metadata = metadata;
     this.file = file;
   }
 
-  /// Writes what `view` shows as bbolt, then closes it. Blocks for as long as the store is large.
-  ///
-  /// @throws StorageException when the file cannot be written
-  public static StoreSnapshot write(Path folder, Snapshot metadata, ReadView view) {
-    Path file = fileIn(folder, metadata, view);
-    try (view) {
-      copy(view, BboltWriter.create(file));
-      return new StoreSnapshot(metadata, file);
-    } catch (RuntimeException e) {
-      delete(file);
-      throw e;
-    }
-  }
-
-  /// Writes a copy for another member in the [PackedFormat], then closes the view. Blocks as
-  /// [#write] does.
+  /// Writes a copy for another member in the [PackedFormat], then closes the view. Blocks for as
+  /// long as the store is large.
   ///
   /// @throws StorageException when the file would fill the disk, or cannot be written
   public static StoreSnapshot writeForPeer(Path folder, AppliedSnapshot taken, Backend store) {

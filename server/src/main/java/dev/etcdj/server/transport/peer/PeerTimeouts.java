@@ -1,7 +1,6 @@
 package dev.etcdj.server.transport.peer;
 
 import dev.etcdj.server.config.TimingConfig;
-import java.util.concurrent.TimeUnit;
 
 /// How long a member waits for another one's side of a connection.
 ///
@@ -14,10 +13,5 @@ public record PeerTimeouts(int connectMillis, long readNanos, long writeNanos) {
   public static PeerTimeouts of(TimingConfig timing) {
     return new PeerTimeouts(
         1_000 + timing.electionMillis(), timing.peerReadNanos(), timing.peerWriteNanos());
-  }
-
-  /// Connects within `millis`, and waits 5 s for anything else.
-  static PeerTimeouts connecting(int millis) {
-    return new PeerTimeouts(millis, TimeUnit.SECONDS.toNanos(5), TimeUnit.SECONDS.toNanos(5));
   }
 }

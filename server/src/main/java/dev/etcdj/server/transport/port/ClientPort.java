@@ -100,26 +100,9 @@ public final class ClientPort implements AutoCloseable {
       RequestBudget memory,
       boolean fastPath) {}
 
-  /// Begins to serve at all addresses.
+  /// Begins to serve on all sockets.
   ///
   /// @param tls needed where an address takes TLS
-  /// @throws IOException when an address cannot be listened on, naming it
-  public static ClientPort open(
-      EventLoops loops, List<ListenPoint> points, @Nullable Tls tls, Served served, Limits limits)
-      throws IOException {
-    List<BoundSocket> sockets = new ArrayList<>();
-    try {
-      for (ListenPoint point : points) {
-        sockets.add(BoundSocket.bind(loops, point));
-      }
-      return serve(loops, sockets, tls, served, limits);
-    } catch (IOException failure) {
-      sockets.forEach(BoundSocket::close);
-      throw failure;
-    }
-  }
-
-  /// The same for sockets that were bound earlier.
   public static ClientPort serve(
       EventLoops loops, List<BoundSocket> sockets, @Nullable Tls tls, Served served, Limits limits)
       throws IOException {

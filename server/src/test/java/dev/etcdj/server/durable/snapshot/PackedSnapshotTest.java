@@ -122,7 +122,7 @@ class PackedSnapshotTest {
   }
 
   private byte[] bbolt(Backend of) throws IOException {
-    return bytesOf(StoreSnapshot.write(folder, STATE, of.read()));
+    return bytesOf(BboltSnapshots.write(folder, STATE, of.read()));
   }
 
   private byte[] packed() throws IOException {

@@ -71,7 +71,7 @@ class SnapshotInstallTest {
     fill(leader, INDEX, 100);
     ByteArrayOutputStream out = new ByteArrayOutputStream();
     try (var taken =
-        StoreSnapshot.write(
+        BboltSnapshots.write(
             folder, new Snapshot(50, 3, ConfState.EMPTY, Bytes.EMPTY), leader.read())) {
       taken.writeTo(out);
     }

@@ -109,7 +109,7 @@ class StoreReplacementTest {
     leaderHash = open(leader).hash(0).hash();
     Files.createDirectories(new DataDir(folder).snap());
     try (var snapshot =
-        StoreSnapshot.write(
+        BboltSnapshots.write(
             new DataDir(folder).snap(),
             new Snapshot(5_000, 1, ConfState.EMPTY, Bytes.EMPTY),
             leader.read())) {

@@ -55,7 +55,7 @@ class StoreSnapshotTest {
     batch.publish();
     Path file = folder.resolve(clusterVersion);
     try (var snapshot =
-            StoreSnapshot.write(
+            BboltSnapshots.write(
                 folder, new Snapshot(7, 2, ConfState.EMPTY, Bytes.EMPTY), backend.read());
         var out = Files.newOutputStream(file)) {
       snapshot.writeTo(out);

@@ -49,7 +49,7 @@ class StreamedSnapshotTest {
     this.folder = folder;
     backend = LmdbBackend.open(store, LmdbOptions.DEFAULT, BackendOptions.of(() -> 0, () -> {}));
     writeAllRowsAnew();
-    expected = receive(StoreSnapshot.write(store, STATE, backend.read()));
+    expected = receive(BboltSnapshots.write(store, STATE, backend.read()));
   }
 
   @AfterEach

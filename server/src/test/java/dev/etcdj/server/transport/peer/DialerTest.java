@@ -46,7 +46,7 @@ class DialerTest {
           new Dialer(
               loops,
               new Tls(Tls.Kind.PEER, TlsConfig.NONE, InstantSource.system()),
-              PeerTimeouts.connecting(2_000),
+              TestMember.connecting(2_000),
               null);
       var dialed = dialer.dial(Urls.parse(url), dialer.nextLoop(), _ -> {});
       assertThrows(ExecutionException.class, () -> dialed.get(5, TimeUnit.SECONDS));
@@ -120,7 +120,7 @@ class DialerTest {
 
   private static Dialer dialer(EventLoops loops, NameLookups.Resolver resolver) {
     Tls tls = new Tls(Tls.Kind.PEER, TlsConfig.NONE, InstantSource.system());
-    return new Dialer(loops, tls, PeerTimeouts.connecting(60_000), null, resolver);
+    return new Dialer(loops, tls, TestMember.connecting(60_000), null, resolver);
   }
 
   private static InetAddress[] addresses(String... literals) {
@@ -146,7 +146,7 @@ class DialerTest {
           new Dialer(
               loops,
               new Tls(Tls.Kind.PEER, TlsConfig.NONE, InstantSource.system()),
-              PeerTimeouts.connecting(2_000),
+              TestMember.connecting(2_000),
               InetAddress.ofLiteral("127.0.0.2"));
       Channel channel =
           dialer

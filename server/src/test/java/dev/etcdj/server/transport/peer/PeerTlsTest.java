@@ -100,8 +100,7 @@ class PeerTlsTest {
               server
                   .listen(ListenPoint.of(List.of(URI.create("https://127.0.0.1:0"))), accepting)
                   .getFirst();
-      return new PeerClient(
-              new Dialer(member.loops, dialling, PeerTimeouts.connecting(2_000), null))
+      return new PeerClient(new Dialer(member.loops, dialling, TestMember.connecting(2_000), null))
           .call(
               URI.create("https://127.0.0.1:" + address.getPort()),
               "GET",
@@ -125,7 +124,7 @@ class PeerTlsTest {
     Path missing = folder.resolve("missing.pem");
     var config = ServerConfig.builder().peers(it -> it.tls(tls -> tls.trustedCa(missing))).build();
     Tls unusable = new Tls(Tls.Kind.PEER, config.peers().tls(), InstantSource.system());
-    Dialer dialer = new Dialer(member.loops, unusable, PeerTimeouts.connecting(2_000), null);
+    Dialer dialer = new Dialer(member.loops, unusable, TestMember.connecting(2_000), null);
     URI url = URI.create("https://127.0.0.1:" + member.url.getPort());
     var loop = dialer.nextLoop();
     for (int i = 0; i < 20; i++) {
@@ -145,7 +144,7 @@ class PeerTlsTest {
     Tls ours = tls(mutual("server", "client"));
     URI url = URI.create("https://127.0.0.1:" + FreePorts.next());
     PeerClient client =
-        new PeerClient(new Dialer(member.loops, ours, PeerTimeouts.connecting(2_000), null));
+        new PeerClient(new Dialer(member.loops, ours, TestMember.connecting(2_000), null));
     Router router = new Router();
     router.add("GET", "/version", member.versions().route());
     AtomicInteger accepted = new AtomicInteger();
@@ -232,7 +231,7 @@ class PeerTlsTest {
             new ConnectionLimit("peer", 100, ConnectionCounts.NONE),
             ctx -> accepting.accept(ctx.pipeline(), false))) {
       int port = ((InetSocketAddress) listener.address()).getPort();
-      Dialer dialer = new Dialer(member.loops, dialling, PeerTimeouts.connecting(20_000), null);
+      Dialer dialer = new Dialer(member.loops, dialling, TestMember.connecting(20_000), null);
       Channel open =
           dialer.dial(URI.create("https://127.0.0.1:" + port), dialer.nextLoop(), _ -> {}).get();
       open.pipeline().get(SslHandler.class).handshakeFuture().sync();

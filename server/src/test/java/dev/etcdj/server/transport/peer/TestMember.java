@@ -75,7 +75,7 @@ final class TestMember implements PeerEvents, AutoCloseable {
         new HttpPeerTransport(
             new PeerIdentity(id, CLUSTER, "3.7.1", List.of("http://127.0.0.1:" + port)),
             PeerMetrics.NONE,
-            new Dialer(loops, tls, PeerTimeouts.connecting(2_000), null),
+            new Dialer(loops, tls, connecting(2_000), null),
             System::nanoTime,
             InstantSource.system());
     transport.start(this);
@@ -263,5 +263,10 @@ final class TestMember implements PeerEvents, AutoCloseable {
     public @Nullable String storage() {
       return "3.7.0";
     }
+  }
+
+  /// Connects within `millis`, and waits 5 s for anything else.
+  static PeerTimeouts connecting(int millis) {
+    return new PeerTimeouts(millis, TimeUnit.SECONDS.toNanos(5), TimeUnit.SECONDS.toNanos(5));
   }
 }

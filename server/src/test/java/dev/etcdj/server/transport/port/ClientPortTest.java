@@ -78,7 +78,7 @@ class ClientPortTest {
     new HealthEndpoints(probe, probe).addTo(router);
     router.add("GET", "/version", new Versions31().route());
     port =
-        ClientPort.open(
+        TestPorts.open(
             loops,
             ListenPoint.of(List.of(URI.create("http://127.0.0.1:0"))),
             null,
@@ -330,7 +330,7 @@ class ClientPortTest {
     Router router = new Router(new WebAccess(Set.of("http://a.com:80"), Set.of("a.com", "::1")));
     router.add("GET", "/version", new Versions31().route());
     try (ClientPort guarded =
-        ClientPort.open(
+        TestPorts.open(
             loops,
             ListenPoint.of(List.of(URI.create("http://127.0.0.1:0"))),
             null,
@@ -359,7 +359,7 @@ class ClientPortTest {
         assertThrows(
             IOException.class,
             () ->
-                ClientPort.open(
+                TestPorts.open(
                     loops,
                     ListenPoint.of(List.of(URI.create("http://127.0.0.1:" + number))),
                     null,

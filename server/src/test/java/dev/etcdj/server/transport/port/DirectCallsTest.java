@@ -125,7 +125,7 @@ class DirectCallsTest {
     ConnectionLimit few = new ConnectionLimit("client", 9, ConnectionCounts.NONE);
     List<ListenPoint> any = ListenPoint.of(List.of(URI.create("http://127.0.0.1:0")));
     ClientPort.Limits limits = new ClientPort.Limits(few, 1 << 20, GrpcConfig.DEFAULT);
-    return ClientPort.open(
+    return TestPorts.open(
         loops,
         any,
         null,

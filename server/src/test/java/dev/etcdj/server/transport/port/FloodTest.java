@@ -101,7 +101,7 @@ class FloodTest {
           }
         };
     port =
-        ClientPort.open(
+        TestPorts.open(
             loops,
             ListenPoint.of(List.of(URI.create("http://127.0.0.1:0"))),
             null,

@@ -56,7 +56,7 @@ class GrpcLimitsTest {
           }
         };
     port =
-        ClientPort.open(
+        TestPorts.open(
             loops,
             ListenPoint.of(List.of(URI.create("http://127.0.0.1:0"))),
             null,

@@ -68,7 +68,7 @@ class HttpStreamsTest {
             }));
     router.add("*", "/hold", new Route.Streamed((exchange, _) -> hold(exchange)));
     port =
-        ClientPort.open(
+        TestPorts.open(
             loops,
             ListenPoint.of(List.of(URI.create("http://127.0.0.1:0"))),
             null,

@@ -76,7 +76,7 @@ class LargeHeadersTest {
           }
         };
     port =
-        ClientPort.open(
+        TestPorts.open(
             loops,
             ListenPoint.of(List.of(URI.create("http://127.0.0.1:0"))),
             null,

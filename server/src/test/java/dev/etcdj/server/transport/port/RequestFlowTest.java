@@ -67,7 +67,7 @@ class RequestFlowTest {
   private void open(int limit) throws IOException {
     memory = new RequestMemory(limit);
     port =
-        ClientPort.open(
+        TestPorts.open(
             loops,
             ListenPoint.of(List.of(URI.create("http://127.0.0.1:0"))),
             null,

@@ -77,7 +77,7 @@ class ServerEndsTest {
               return slow;
             }));
     port =
-        ClientPort.open(
+        TestPorts.open(
             loops,
             ListenPoint.of(List.of(URI.create("http://127.0.0.1:0"))),
             null,

@@ -77,7 +77,7 @@ class TlsFloodTest {
           public void ended(End why) {}
         };
     port =
-        ClientPort.open(
+        TestPorts.open(
             loops,
             ListenPoint.of(
                 List.of(URI.create("http://127.0.0.1:0"), URI.create("https://127.0.0.1:0"))),

@@ -122,7 +122,7 @@ class TlsPortTest {
     router.add(
         "GET", "/version", new Route.Buffered(0, _ -> CompletableFuture.completedFuture(version)));
     port =
-        ClientPort.open(
+        TestPorts.open(
             loops,
             ListenPoint.of(Arrays.stream(urls.split(",")).map(URI::create).toList()),
             tls,

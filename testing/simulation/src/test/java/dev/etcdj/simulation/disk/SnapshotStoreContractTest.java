@@ -9,7 +9,9 @@ import com.google.protobuf.ByteString;
 import dev.etcdj.mvcc.backend.BackendOptions;
 import dev.etcdj.mvcc.backend.Bucket;
 import dev.etcdj.mvcc.backend.MemoryBackend;
+import dev.etcdj.mvcc.backend.ReadView;
 import dev.etcdj.mvcc.backend.WriteBatch;
+import dev.etcdj.mvcc.bbolt.BboltWriter;
 import dev.etcdj.mvcc.schema.NamedRows;
 import dev.etcdj.proto.check.StorageException;
 import dev.etcdj.raft.log.Snapshot;
@@ -21,6 +23,7 @@ import dev.etcdj.testkit.SystemCallFault;
 import java.io.ByteArrayInputStream;
 import java.io.Closeable;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.concurrent.CancellationException;
 import org.junit.jupiter.api.io.TempDir;
@@ -112,13 +115,19 @@ class SnapshotStoreContractTest {
         return twin;
       }
       SnapshotFiles files = new SnapshotFiles(folder);
-      AppliedSnapshot taken = new AppliedSnapshot(Snapshot.EMPTY, leader.read());
-      try (StoreSnapshot sent =
-          kind == Kind.PACKED
-              ? StoreSnapshot.writeForPeer(folder, taken, leader)
-              : StoreSnapshot.write(folder, taken.metadata(), taken.view())) {
-        files.receive(index, new ByteArrayInputStream(sent.read(0, Integer.MAX_VALUE)), () -> 0);
+      Path sent = folder.resolve("sent");
+      if (kind == Kind.PACKED) {
+        AppliedSnapshot taken = new AppliedSnapshot(Snapshot.EMPTY, leader.read());
+        try (StoreSnapshot packed = StoreSnapshot.writeForPeer(folder, taken, leader)) {
+          Files.write(sent, packed.read(0, Integer.MAX_VALUE));
+        }
+      } else {
+        try (ReadView view = leader.read()) {
+          StoreSnapshot.copy(view, BboltWriter.create(sent));
+        }
       }
+      files.receive(index, new ByteArrayInputStream(Files.readAllBytes(sent)), () -> 0);
+      Files.delete(sent);
       return files;
     }
   }
