@@ -2,29 +2,21 @@ package dev.etcdj.etcdctl.command;
 
 import com.google.protobuf.ByteString;
 import dev.etcdj.etcdctl.console.Failure;
+import dev.etcdj.proto.files.Digests;
 import java.nio.ByteBuffer;
 import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 
 /// Checks that a snapshot is whole: its last 32 bytes are the SHA-256 of all before them.
 final class SnapshotDigest {
   private static final int SIZE = 32;
   private static final int SECTOR = 512;
 
-  private final MessageDigest sha256;
+  private final MessageDigest sha256 = Digests.sha256();
 
   /// The last bytes that came; they may be the digest, so they are not yet in it.
   private ByteString tail = ByteString.EMPTY;
 
   private long size;
-
-  SnapshotDigest() {
-    try {
-      sha256 = MessageDigest.getInstance("SHA-256");
-    } catch (NoSuchAlgorithmException e) {
-      throw new IllegalStateException(e); // every JDK has it
-    }
-  }
 
   void add(ByteString bytes) {
     size += bytes.size();

@@ -4,12 +4,10 @@ import com.google.protobuf.ByteString;
 import dev.etcdj.mvcc.backend.Bucket;
 import dev.etcdj.mvcc.backend.ReadView;
 import dev.etcdj.mvcc.backend.WriteBatch;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
+import dev.etcdj.proto.files.Digests;
 import java.util.Arrays;
 import java.util.TreeMap;
 import java.util.function.BiConsumer;
-import org.jspecify.annotations.Nullable;
 
 /// Rows under names that a client chose, users and roles: a name may be longer than the 511 bytes
 /// of a key. Only here is the layout not etcd's; whoever writes rows for etcd takes them from
@@ -38,7 +36,6 @@ public final class NamedRows {
     batch.delete(bucket, key(name));
   }
 
-
   /// All rows, in order of their names; held in memory together, as there are few.
   public static void forEach(ReadView view, Bucket bucket, BiConsumer<ByteString, byte[]> row) {
     TreeMap<ByteString, byte[]> rows =
@@ -61,16 +58,8 @@ public final class NamedRows {
     }
     byte[] key = new byte[DIGEST_KEY_BYTES];
     key[0] = MARK;
-    System.arraycopy(sha256(bytes), 0, key, 1, DIGEST_KEY_BYTES - 1);
+    System.arraycopy(Digests.sha256().digest(bytes), 0, key, 1, DIGEST_KEY_BYTES - 1);
     return key;
-  }
-
-  private static byte[] sha256(byte[] bytes) {
-    try {
-      return MessageDigest.getInstance("SHA-256").digest(bytes);
-    } catch (NoSuchAlgorithmException e) {
-      throw new AssertionError("every Java has SHA-256", e);
-    }
   }
 
   private static byte[] withName(ByteString name, byte[] value) {

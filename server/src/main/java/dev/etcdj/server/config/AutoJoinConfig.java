@@ -117,7 +117,7 @@ public record AutoJoinConfig(
             () -> expected);
         return url;
       } catch (URISyntaxException e) {
-        throw new ConfigException(ConfigException.Kind.CHECK, expected);
+        throw ConfigException.refused(expected);
       }
     }
   }

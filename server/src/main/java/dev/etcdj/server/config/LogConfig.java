@@ -156,8 +156,7 @@ public record LogConfig(
         case "", "json" -> Format.JSON;
         case "console" -> Format.CONSOLE;
         default ->
-            throw new ConfigException(
-                ConfigException.Kind.CHECK,
+            throw ConfigException.refused(
                 "unknown log format: %s, supported values json, console".formatted(format));
       };
     }
@@ -203,8 +202,7 @@ public record LogConfig(
           | IllegalStateException
           | UnsupportedOperationException
           | IllegalArgumentException e) {
-        throw new ConfigException(
-            ConfigException.Kind.CHECK,
+        throw ConfigException.refused(
             "improperly formatted " + log + " rotation config: " + e.getMessage());
       }
     }

@@ -105,6 +105,11 @@ public final class Urls {
     }
   }
 
+  /// Whether `url` asks for TLS.
+  public static boolean isSecure(URI url) {
+    return url.getScheme().equals("https") || url.getScheme().equals("unixs");
+  }
+
   /// Whether `url` is `local://name`: an address inside this JVM, reached without a socket. Only
   /// embedded members have such URLs; flags and requests cannot name them.
   public static boolean isLocal(URI url) {

@@ -56,7 +56,7 @@ public final class Main {
     try {
       Optional<String> undecoded = ProcessText.problem(List.of(arguments), System.getenv());
       if (undecoded.isPresent()) {
-        throw new ConfigException(ConfigException.Kind.CHECK, undecoded.get());
+        throw ConfigException.refused(undecoded.get());
       }
       switch (new ConfigLoader(System.getenv(), Version.text(), ProcessLog::use).load(arguments)) {
         case ConfigLoader.Request.Print(String text) -> {

@@ -3,6 +3,7 @@ package dev.etcdj.server.member;
 import dev.etcdj.core.agent.Poller;
 import dev.etcdj.server.config.ListenConfig;
 import dev.etcdj.server.config.ServerConfig;
+import dev.etcdj.server.config.Urls;
 import dev.etcdj.server.durable.StartException;
 import dev.etcdj.server.observability.metrics.Metrics;
 import dev.etcdj.server.transport.tls.Tls;
@@ -40,7 +41,7 @@ final class Certificates implements AutoCloseable {
             load(Tls.Kind.PEER, config.peers(), config.peers().urls(), config, clock));
     if (Stream.of(clientUrls, config.peers().urls())
         .flatMap(List::stream)
-        .anyMatch(Certificates::isSecure)) {
+        .anyMatch(Urls::isSecure)) {
       loaded.looking.start();
     }
     return loaded;
@@ -67,11 +68,11 @@ final class Certificates implements AutoCloseable {
       Tls.Kind kind, ListenConfig port, List<URI> urls, ServerConfig config, InstantSource clock)
       throws StartException {
     for (URI url : urls) {
-      if (isSecure(url) && !port.tls().isSet()) {
+      if (Urls.isSecure(url) && !port.tls().isSet()) {
         throw new StartException(missing(kind, url, config));
       }
       // Nobody is surprised that metrics are read in plain text.
-      if (!isSecure(url) && port.tls().isSet() && !config.http().metricsUrls().contains(url)) {
+      if (!Urls.isSecure(url) && port.tls().isSet() && !config.http().metricsUrls().contains(url)) {
         LOG.atWarn()
             .addKeyValue(kind == Tls.Kind.CLIENT ? "client-url" : "peer-url", url)
             .log(
@@ -81,7 +82,7 @@ final class Certificates implements AutoCloseable {
     }
     try {
       Tls.check(port.tls());
-      if (urls.stream().noneMatch(Certificates::isSecure)) {
+      if (urls.stream().noneMatch(Urls::isSecure)) {
         return new Tls(kind, port.tls(), clock);
       }
       Tls tls = Tls.of(kind, port.tls(), config.storage().dataDir(), Tls.hosts(urls), clock);
@@ -101,10 +102,6 @@ final class Certificates implements AutoCloseable {
         ? "client TLS key/cert (--cert-file, --key-file) must be provided for metrics secure url"
         : "TLS key/cert (--cert-file, --key-file) must be provided for client url %s with HTTPS scheme"
             .formatted(url);
-  }
-
-  private static boolean isSecure(URI url) {
-    return url.getScheme().equals("https") || url.getScheme().equals("unixs");
   }
 
   private Duration look() {

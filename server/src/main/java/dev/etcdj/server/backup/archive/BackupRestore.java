@@ -13,6 +13,7 @@ import dev.etcdj.mvcc.backend.LmdbOptions;
 import dev.etcdj.mvcc.backend.ReadView;
 import dev.etcdj.mvcc.bbolt.BboltReader;
 import dev.etcdj.mvcc.bbolt.BboltWriter;
+import dev.etcdj.proto.files.DurableFiles;
 import dev.etcdj.server.backup.archive.RestorePlan.Restored;
 import dev.etcdj.server.config.ServerConfig;
 import dev.etcdj.server.durable.DataDir;
@@ -27,11 +28,9 @@ import dev.etcdj.server.durable.snapshot.FileDigest;
 import dev.etcdj.server.durable.snapshot.SnapshotFiles;
 import dev.etcdj.server.durable.snapshot.StoreReplacement;
 import dev.etcdj.server.durable.snapshot.StoreSnapshot;
-import dev.etcdj.wal.io.RealFileStore;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
-import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
@@ -149,7 +148,7 @@ public final class BackupRestore {
         RestoredDataDir.resetCluster(store.backend(), cluster.members(), added);
         store.commit();
       }
-      sync(parts.db());
+      DurableFiles.sync(parts.db());
       if (takesOver) {
         // As late as possible, but while a failure still leaves nothing behind.
         ClaimFiles.create(parts, recordTakeOver(revision, cluster.clusterId()));
@@ -194,9 +193,9 @@ public final class BackupRestore {
       }
       Files.write(made, digest, StandardOpenOption.APPEND);
       Files.setPosixFilePermissions(made, PosixFilePermissions.fromString("rw-------"));
-      sync(made);
+      DurableFiles.sync(made);
       Files.move(made, file);
-      new RealFileStore().syncDirectory(folder);
+      DurableFiles.syncDirectory(folder);
       return restored;
     } finally {
       Folders.delete(work);
@@ -293,12 +292,6 @@ public final class BackupRestore {
       throw new IOException(parent + " is not a directory");
     }
     return Files.createTempDirectory(parent, prefix);
-  }
-
-  private static void sync(Path file) throws IOException {
-    try (FileChannel channel = FileChannel.open(file, StandardOpenOption.WRITE)) {
-      channel.force(true);
-    }
   }
 
   /// The store that a restore builds.

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.github.luben.zstd.Zstd;
 import com.github.luben.zstd.ZstdException;
+import dev.etcdj.proto.files.Digests;
 import dev.etcdj.proto.text.TextFiles;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -11,7 +12,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HexFormat;
@@ -230,12 +230,7 @@ final class Envelope {
   ///
   /// @param tag 0 for the first section
   static long tag(long tag, byte[] object) {
-    MessageDigest sha256;
-    try {
-      sha256 = MessageDigest.getInstance("SHA-256");
-    } catch (NoSuchAlgorithmException e) {
-      throw new IllegalStateException("every JVM has SHA-256", e);
-    }
+    MessageDigest sha256 = Digests.sha256();
     sha256.update(ByteBuffer.allocate(Long.BYTES).putLong(tag).array());
     sha256.update(object, object.length - END_BYTES, END_BYTES);
     return ByteBuffer.wrap(sha256.digest()).getLong() | 1;

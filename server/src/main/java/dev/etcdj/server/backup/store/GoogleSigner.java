@@ -2,6 +2,7 @@ package dev.etcdj.server.backup.store;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import dev.etcdj.proto.files.Digests;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -118,7 +119,8 @@ final class GoogleSigner
     for (String part : scope.split("/", -1)) {
       secret = hmac(secret, part);
     }
-    String canonicalHash = HexFormat.of().formatHex(sha256().digest(canonical.getBytes(UTF_8)));
+    String canonicalHash =
+        HexFormat.of().formatHex(Digests.sha256().digest(canonical.getBytes(UTF_8)));
     byte[] signature = hmac(secret, String.join("\n", ALGORITHM, time, scope, canonicalHash));
     return "%s Credential=%s/%s, SignedHeaders=%s, Signature=%s"
         .formatted(ALGORITHM, key.accessKeyId(), scope, names, HexFormat.of().formatHex(signature));
@@ -136,13 +138,9 @@ final class GoogleSigner
   }
 
   private static String hash(InputStream in) throws IOException, GeneralSecurityException {
-    MessageDigest digest = sha256();
+    MessageDigest digest = Digests.sha256();
     new DigestInputStream(in, digest).transferTo(OutputStream.nullOutputStream());
     return HexFormat.of().formatHex(digest.digest());
-  }
-
-  private static MessageDigest sha256() throws GeneralSecurityException {
-    return MessageDigest.getInstance("SHA-256");
   }
 
   private static byte[] hmac(byte[] key, String text) throws GeneralSecurityException {

@@ -1,13 +1,13 @@
 package dev.etcdj.server.backup.upload;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import dev.etcdj.proto.files.Digests;
 import dev.etcdj.raft.log.Entry;
 import dev.etcdj.raft.log.EntryType;
 import dev.etcdj.server.backup.archive.BackupEntry;
 import dev.etcdj.server.backup.archive.LogHeader.Fingerprint;
 import java.nio.ByteBuffer;
 import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
@@ -186,12 +186,7 @@ final class BackupBuffer {
     }
 
     private long hash(long fromIndex, long lastIndex) {
-      MessageDigest sha256;
-      try {
-        sha256 = MessageDigest.getInstance("SHA-256");
-      } catch (NoSuchAlgorithmException e) {
-        throw new IllegalStateException("every JVM has SHA-256", e);
-      }
+      MessageDigest sha256 = Digests.sha256();
       for (long index = fromIndex; index <= lastIndex; index++) {
         Entry entry = get(index).entry();
         sha256.update(ByteBuffer.allocate(16).putLong(entry.term()).putLong(index).array());

@@ -50,8 +50,7 @@ record Environment(List<Given<?>> given, List<String> unknown) {
       } catch (IllegalArgumentException e) {
         // Of several that are wrong, etcd names the last.
         refused =
-            new ConfigException(
-                Kind.CHECK,
+            ConfigException.refused(
                 "invalid value \"%s\" for %s: %s"
                     .formatted(variable.getValue(), key, e.getMessage()));
       }

@@ -44,8 +44,7 @@ final class RemovedFlags {
   static void requireDataForDiscovery(StorageConfig storage) throws ConfigException {
     Path wal = storage.walDir();
     if (!Files.isDirectory(wal == null ? storage.dataDir().resolve("member/wal") : wal)) {
-      throw new ConfigException(
-          ConfigException.Kind.CHECK,
+      throw ConfigException.refused(
           "--discovery cannot start a new member, because %s; use --discovery-endpoints or --initial-cluster"
               .formatted(NO_DISCOVERY));
     }

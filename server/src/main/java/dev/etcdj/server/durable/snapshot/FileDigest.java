@@ -2,6 +2,7 @@ package dev.etcdj.server.durable.snapshot;
 
 import dev.etcdj.mvcc.bbolt.BboltReader;
 import dev.etcdj.proto.check.StorageException;
+import dev.etcdj.proto.files.Digests;
 import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
@@ -9,7 +10,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.util.Arrays;
 import java.util.HexFormat;
 
@@ -28,7 +28,7 @@ public final class FileDigest {
   /// @throws EOFException when there are fewer
   public static byte[] of(InputStream in, long length, BboltReader.Listener step)
       throws IOException {
-    MessageDigest sha256 = sha256();
+    MessageDigest sha256 = Digests.sha256();
     byte[] buffer = new byte[BUFFER_BYTES];
     for (long left = length; left > 0; ) {
       int read = in.read(buffer, 0, (int) Math.min(left, buffer.length));
@@ -40,14 +40,6 @@ public final class FileDigest {
       left -= read;
     }
     return sha256.digest();
-  }
-
-  static MessageDigest sha256() {
-    try {
-      return MessageDigest.getInstance("SHA-256");
-    } catch (NoSuchAlgorithmException e) {
-      throw new IllegalStateException("every JVM has SHA-256", e);
-    }
   }
 
   /// Adds the digest to a file that has none.

@@ -4,6 +4,7 @@ import dev.etcdj.mvcc.backend.Bucket;
 import dev.etcdj.mvcc.backend.BulkIo;
 import dev.etcdj.mvcc.bbolt.BboltReader;
 import dev.etcdj.proto.check.StorageException;
+import dev.etcdj.proto.files.Digests;
 import dev.etcdj.proto.files.DurableFiles;
 import java.io.IOException;
 import java.io.InputStream;
@@ -50,7 +51,7 @@ public final class SnapshotFiles implements SnapshotStore {
 
   /// @return the digest of the contents
   private static byte[] copy(InputStream contents, Path to) throws IOException {
-    MessageDigest digest = FileDigest.sha256();
+    MessageDigest digest = Digests.sha256();
     byte[] part = new byte[BulkIo.SLICE_BYTES];
     try (FileChannel channel = FileChannel.open(to, StandardOpenOption.WRITE);
         BackgroundSync sync = new BackgroundSync(to)) {

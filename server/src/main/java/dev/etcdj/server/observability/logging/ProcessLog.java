@@ -73,8 +73,7 @@ public final class ProcessLog {
 
   private static void requireJournal() throws ConfigException {
     if (Files.notExists(Path.of(JOURNAL_SOCKET))) {
-      throw new ConfigException(
-          ConfigException.Kind.CHECK,
+      throw ConfigException.refused(
           "can't find journal (dial unixgram %s: connect: no such file or directory)"
               .formatted(JOURNAL_SOCKET));
     }
@@ -90,8 +89,7 @@ public final class ProcessLog {
         Files.newOutputStream(path, StandardOpenOption.APPEND).close();
       }
     } catch (IOException e) {
-      throw new ConfigException(
-          ConfigException.Kind.CHECK,
+      throw ConfigException.refused(
           "open sink \"%s\": open %s: %s".formatted(file, file, FileErrors.reason(e)));
     }
   }

@@ -80,16 +80,12 @@ public record ListenPoint(String name, SocketAddress address, List<URI> urls, bo
 
   /// Whether some who connect here speak without TLS.
   public boolean takesPlain() {
-    return urls.stream().anyMatch(url -> !isSecure(url));
+    return urls.stream().anyMatch(url -> !Urls.isSecure(url));
   }
 
   /// Whether some who connect here speak TLS.
   public boolean takesTls() {
-    return urls.stream().anyMatch(ListenPoint::isSecure);
-  }
-
-  private static boolean isSecure(URI url) {
-    return url.getScheme().equals("https") || url.getScheme().equals("unixs");
+    return urls.stream().anyMatch(Urls::isSecure);
   }
 
   /// Finds out whether the address can be listened on, and makes it so: a socket file that nobody

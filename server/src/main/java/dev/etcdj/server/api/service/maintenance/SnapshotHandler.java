@@ -12,6 +12,7 @@ import dev.etcdj.core.snapshot.SnapshotSource;
 import dev.etcdj.proto.check.InvariantViolation;
 import dev.etcdj.proto.etcdserverpb.SnapshotRequest;
 import dev.etcdj.proto.etcdserverpb.SnapshotResponse;
+import dev.etcdj.proto.files.Digests;
 import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.proto.status.RpcError;
 import dev.etcdj.proto.text.ByteSizes;
@@ -20,7 +21,6 @@ import dev.etcdj.server.admission.WorkerThreads;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -221,7 +221,7 @@ final class SnapshotHandler implements StreamHandler<SnapshotRequest>, ReadCallb
 
   /// Cuts what is written into messages.
   private final class Chunks extends OutputStream {
-    private final MessageDigest digest = sha256();
+    private final MessageDigest digest = Digests.sha256();
     /// Used in turn: one fills, the others are on their way to the call's loop, which copies them.
     private final byte[][] chunks = new byte[CHUNKS_AHEAD + 1][CHUNK_BYTES];
 
@@ -294,14 +294,6 @@ final class SnapshotHandler implements StreamHandler<SnapshotRequest>, ReadCallb
         room.release();
       } else {
         unread++;
-      }
-    }
-
-    private static MessageDigest sha256() {
-      try {
-        return MessageDigest.getInstance("SHA-256");
-      } catch (NoSuchAlgorithmException e) {
-        throw new IllegalStateException(e);
       }
     }
   }
