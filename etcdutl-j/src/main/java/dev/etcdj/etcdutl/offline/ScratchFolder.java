@@ -1,5 +1,6 @@
 package dev.etcdj.etcdutl.offline;
 
+import dev.etcdj.proto.files.DurableFiles;
 import dev.etcdj.server.durable.Folders;
 import dev.etcdj.wal.io.RealFileStore;
 import java.io.IOException;
@@ -36,11 +37,9 @@ public final class ScratchFolder implements AutoCloseable {
   /// Moves the plan out of the folder, and returns its new path. It is durable on return.
   public Path keep(Path plan) throws IOException {
     Files.setPosixFilePermissions(plan, PosixFilePermissions.fromString("rw-------"));
-    try (FileChannel channel = FileChannel.open(plan, StandardOpenOption.WRITE)) {
-      channel.force(true);
-    }
+    DurableFiles.sync(plan);
     Path kept = Files.move(plan, parent.resolve(folder.getFileName() + ".plan"));
-    new RealFileStore().syncDirectory(parent);
+    DurableFiles.syncDirectory(parent);
     return kept;
   }
 
