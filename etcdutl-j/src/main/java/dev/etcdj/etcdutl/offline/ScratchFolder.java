@@ -2,13 +2,10 @@ package dev.etcdj.etcdutl.offline;
 
 import dev.etcdj.proto.files.DurableFiles;
 import dev.etcdj.server.durable.Folders;
-import dev.etcdj.wal.io.RealFileStore;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.PosixFilePermissions;
 
 /// A private folder for the files of one run. They hold values, so a signal deletes them too.

@@ -3,13 +3,10 @@ package dev.etcdj.server.durable;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
 import dev.etcdj.core.membership.PeerDirectory;
-import dev.etcdj.core.statemachine.state.AlarmStore;
 import dev.etcdj.core.statemachine.state.ClusterMembership;
 import dev.etcdj.core.statemachine.state.CommandExecutor;
 import dev.etcdj.core.statemachine.state.LeaseStore;
 import dev.etcdj.core.statemachine.state.ReplicatedState;
-import dev.etcdj.core.statemachine.wire.EntryDecoder;
-import dev.etcdj.core.statemachine.wire.RaftpbConfChangeCodec;
 import dev.etcdj.mvcc.KvStore;
 import dev.etcdj.mvcc.StoreMetrics;
 import dev.etcdj.mvcc.backend.Backend;
@@ -20,7 +17,6 @@ import dev.etcdj.proto.check.StorageException;
 import dev.etcdj.proto.text.ShellWords;
 import dev.etcdj.raft.log.ConfState;
 import dev.etcdj.raft.log.Entry;
-import dev.etcdj.raft.log.EntryType;
 import dev.etcdj.server.config.Feature;
 import dev.etcdj.server.config.ServerConfig;
 import dev.etcdj.server.config.Urls;
@@ -176,14 +172,9 @@ public final class QuorumRecovery {
             log.metadata().nodeId(),
             log.metadata().clusterId(),
             config.cluster().maxLearners(),
-            new NoPeers());
+            PeerDirectory.NONE);
     ReplicatedState state =
-        new ReplicatedState(
-            backend,
-            leases,
-            new AlarmStore(),
-            membership,
-            () -> KvStore.open(backend, leases, (_, _) -> {}, REPLAY));
+        ReplicatedState.forReplay(backend, leases, membership, (_, _) -> {}, REPLAY);
     try {
       CommandExecutor executor = new CommandExecutor(state);
       executor.resume(applied);
@@ -192,7 +183,7 @@ public final class QuorumRecovery {
           commit();
         }
         if (entry.index() > applied) {
-          apply(entry, executor, membership);
+          apply(entry, executor);
         }
       }
       return state.revision();
@@ -201,25 +192,11 @@ public final class QuorumRecovery {
     }
   }
 
-  private static void apply(Entry entry, CommandExecutor executor, ClusterMembership membership) {
-    if (entry.type() != EntryType.NORMAL) {
-      var _ = executor.beginConfChange(new RaftpbConfChangeCodec().decode(entry));
-      ConfState members = ClusterMembership.confState(membership.members());
-      var _ = executor.finishConfChange(members, entry.index(), entry.term());
-    } else if (entry.data().isEmpty()) {
-      executor.advanceConsistentIndex(entry.index(), entry.term());
-    } else {
-      byte[] data = entry.data().unsafeArray();
-      try {
-        var _ =
-            executor.execute(
-                EntryDecoder.command(data),
-                EntryDecoder.header(data).principal(),
-                entry.index(),
-                entry.term());
-      } catch (IOException e) {
-        throw new InvariantViolation("entry " + entry.index() + " does not decode: " + e);
-      }
+  private static void apply(Entry entry, CommandExecutor executor) {
+    try {
+      executor.replay(entry);
+    } catch (IOException e) {
+      throw new InvariantViolation("entry " + entry.index() + " does not decode: " + e);
     }
   }
 
@@ -253,13 +230,5 @@ public final class QuorumRecovery {
   private static StorageException failure(DataDir dir, String problem, Exception cause) {
     return new StorageException(
         MarkerFile.RECOVERING.path(dir), -1, problem + ": " + cause.getMessage(), cause);
-  }
-
-  private static final class NoPeers implements PeerDirectory {
-    @Override
-    public void memberAddedOrUpdated(long id, List<String> peerUrls) {}
-
-    @Override
-    public void memberRemoved(long id) {}
   }
 }

@@ -44,6 +44,23 @@ public final class ReplicatedState {
     this.kv = loadAll();
   }
 
+  /// Loads the state for a replay of the log outside a running member.
+  ///
+  /// @param events receives the changes of each entry
+  public static ReplicatedState forReplay(
+      Backend backend,
+      LeaseStore leases,
+      ClusterMembership membership,
+      KvStore.EventSink events,
+      KvStore.Options options) {
+    return new ReplicatedState(
+        backend,
+        leases,
+        new AlarmStore(),
+        membership,
+        () -> KvStore.open(backend, leases, events, options));
+  }
+
   /// Reloads the state after a snapshot has replaced the backend's contents. The previous key-value
   /// store must already be closed. Runs on the apply loop.
   ///

@@ -1,12 +1,10 @@
 package dev.etcdj.server.backup.archive;
 
 import dev.etcdj.core.membership.PeerDirectory;
-import dev.etcdj.core.statemachine.state.AlarmStore;
 import dev.etcdj.core.statemachine.state.ClusterMembership;
 import dev.etcdj.core.statemachine.state.CommandExecutor;
 import dev.etcdj.core.statemachine.state.LeaseStore;
 import dev.etcdj.core.statemachine.state.ReplicatedState;
-import dev.etcdj.core.statemachine.wire.EntryDecoder;
 import dev.etcdj.mvcc.KvStore;
 import dev.etcdj.mvcc.StoreMetrics;
 import dev.etcdj.mvcc.backend.Backend;
@@ -14,7 +12,6 @@ import dev.etcdj.raft.log.Entry;
 import dev.etcdj.raft.log.EntryType;
 import dev.etcdj.server.durable.snapshot.DemandingCommit;
 import java.io.IOException;
-import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 
@@ -53,12 +50,12 @@ public final class BackupReplay implements AutoCloseable {
             Long.MAX_VALUE,
             resultBytes);
     this.state =
-        new ReplicatedState(
+        ReplicatedState.forReplay(
             backend,
             leases,
-            new AlarmStore(),
-            new ClusterMembership(0, 0, Integer.MAX_VALUE, new NoPeers()),
-            () -> KvStore.open(backend, leases, events, options));
+            new ClusterMembership(0, 0, Integer.MAX_VALUE, PeerDirectory.NONE),
+            events,
+            options);
     this.executor = new CommandExecutor(state);
     executor.resume(snapshot.point().index());
   }
@@ -69,14 +66,8 @@ public final class BackupReplay implements AutoCloseable {
       commit();
     }
     Entry entry = next.entry();
-    if (entry.type() == EntryType.NORMAL && !entry.data().isEmpty()) {
-      byte[] data = entry.data().unsafeArray();
-      var _ =
-          executor.execute(
-              EntryDecoder.command(data),
-              EntryDecoder.header(data).principal(),
-              entry.index(),
-              entry.term());
+    if (entry.type() == EntryType.NORMAL) {
+      executor.replay(entry);
     } else {
       executor.advanceConsistentIndex(entry.index(), entry.term());
     }
@@ -116,13 +107,5 @@ public final class BackupReplay implements AutoCloseable {
   @Override
   public void close() {
     state.kv().close();
-  }
-
-  private static final class NoPeers implements PeerDirectory {
-    @Override
-    public void memberAddedOrUpdated(long id, List<String> peerUrls) {}
-
-    @Override
-    public void memberRemoved(long id) {}
   }
 }

@@ -1,15 +1,14 @@
 package dev.etcdj.server.durable.convert;
 
 import dev.etcdj.core.membership.Member;
+import dev.etcdj.core.membership.PeerDirectory;
 import dev.etcdj.core.statemachine.space.IndexMemory;
-import dev.etcdj.core.statemachine.state.AlarmStore;
 import dev.etcdj.core.statemachine.state.ClusterMembership;
 import dev.etcdj.core.statemachine.state.Command;
 import dev.etcdj.core.statemachine.state.CommandExecutor;
 import dev.etcdj.core.statemachine.state.LeaseStore;
 import dev.etcdj.core.statemachine.state.ReplicatedState;
 import dev.etcdj.core.statemachine.wire.EntryDecoder;
-import dev.etcdj.core.statemachine.wire.RaftpbConfChangeCodec;
 import dev.etcdj.mvcc.KvStore;
 import dev.etcdj.mvcc.StoreMetrics;
 import dev.etcdj.mvcc.backend.Backend;
@@ -121,14 +120,9 @@ record StoreRebuild(DataDir dir, long index, StorageVersion version, boolean dam
         version.equals(StorageVersion.OLDEST)
             ? V2Membership.MAX_LEARNERS
             : config.cluster().maxLearners();
-    ClusterMembership membership = new ClusterMembership(0, 0, maxLearners, V2Membership.NO_PEERS);
+    ClusterMembership membership = new ClusterMembership(0, 0, maxLearners, PeerDirectory.NONE);
     ReplicatedState state =
-        new ReplicatedState(
-            backend,
-            leases,
-            new AlarmStore(),
-            membership,
-            () -> KvStore.open(backend, leases, (_, _) -> {}, OPTIONS));
+        ReplicatedState.forReplay(backend, leases, membership, (_, _) -> {}, OPTIONS);
     DemandingCommit commit = new DemandingCommit(backend, () -> {});
     try (KvStore kv = state.kv()) {
       CommandExecutor executor = new CommandExecutor(state);
@@ -140,7 +134,7 @@ record StoreRebuild(DataDir dir, long index, StorageVersion version, boolean dam
           if (!backend.hasRoom()) {
             commit.run();
           }
-          apply(entries.get(Math.toIntExact(applied)), executor, membership);
+          apply(entries.get(Math.toIntExact(applied)), executor);
           DirectoryImport.requireMemory(
               new IndexMemory(kv.indexBytes() + leases.heapBytes()), heapBytes);
         }
@@ -150,22 +144,12 @@ record StoreRebuild(DataDir dir, long index, StorageVersion version, boolean dam
     }
   }
 
-  private static void apply(Entry entry, CommandExecutor executor, ClusterMembership membership)
+  private static void apply(Entry entry, CommandExecutor executor)
       throws StartException, IOException {
-    if (entry.type() != EntryType.NORMAL) {
-      var _ = executor.beginConfChange(new RaftpbConfChangeCodec().decode(entry));
-      var _ =
-          executor.finishConfChange(
-              ClusterMembership.confState(membership.members()), entry.index(), entry.term());
-    } else if (entry.data().isEmpty()) {
-      executor.advanceConsistentIndex(entry.index(), entry.term());
+    if (entry.type() == EntryType.NORMAL && !entry.data().isEmpty()) {
+      executor.replay(entry, V2Membership.command(entry));
     } else {
-      var _ =
-          executor.execute(
-              V2Membership.command(entry),
-              EntryDecoder.header(entry.data().unsafeArray()).principal(),
-              entry.index(),
-              entry.term());
+      executor.replay(entry);
     }
   }
 

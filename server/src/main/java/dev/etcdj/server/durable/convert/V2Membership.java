@@ -36,15 +36,6 @@ final class V2Membership {
   /// etcd 3.5 rejects a second learner when it applies the entry, so the WAL may contain one.
   static final int MAX_LEARNERS = 1;
 
-  static final PeerDirectory NO_PEERS =
-      new PeerDirectory() {
-        @Override
-        public void memberAddedOrUpdated(long id, List<String> peerUrls) {}
-
-        @Override
-        public void memberRemoved(long id) {}
-      };
-
   private V2Membership() {}
 
   /// Replaces the member buckets of `rows` by the membership at their consistent index.
@@ -61,7 +52,7 @@ final class V2Membership {
         load(v2Store, batch);
         batch.publish();
       }
-      ClusterMembership membership = new ClusterMembership(0, 0, MAX_LEARNERS, NO_PEERS);
+      ClusterMembership membership = new ClusterMembership(0, 0, MAX_LEARNERS, PeerDirectory.NONE);
       try (ReadView view = scratch.read()) {
         membership.load(view);
       }

@@ -1,9 +1,9 @@
 package dev.etcdj.server.transport.peer;
 
+import dev.etcdj.server.transport.http.BoundSocket;
 import dev.etcdj.server.transport.http.ConnectionCounts;
 import dev.etcdj.server.transport.http.ConnectionLimit;
 import dev.etcdj.server.transport.http.EventLoops;
-import dev.etcdj.server.transport.http.HttpServerHandler;
 import dev.etcdj.server.transport.http.HttpServerOptions;
 import dev.etcdj.server.transport.http.ListenPoint;
 import dev.etcdj.server.transport.http.Listener;
@@ -35,16 +35,7 @@ public final class HttpListeners implements AutoCloseable {
     try {
       for (ListenPoint point : points) {
         opened.listeners.add(
-            Listener.open(
-                loops,
-                point,
-                limit,
-                ctx -> {
-                  if (point.takesTls()) {
-                    tls.accept(ctx.pipeline(), point.takesPlain());
-                  }
-                  HttpServerHandler.install(ctx, options);
-                }));
+            Listener.openHttp(loops, BoundSocket.bind(loops, point), limit, tls, options));
       }
     } catch (IOException | RuntimeException failure) {
       opened.close();
