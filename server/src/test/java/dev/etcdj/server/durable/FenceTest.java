@@ -51,7 +51,7 @@ class FenceTest {
     Files.copy(FIXTURES.resolve("replaced"), file);
     for (boolean recovers : new boolean[] {false, true}) {
       String text = refusal(recovers);
-      assertTrue(text.contains("began at revision " + REVISION), text);
+      assertTrue(text.contains("by another one, at revision " + REVISION), text);
       assertTrue(text.contains("set-aside --data-dir " + dir.root()), text);
       assertTrue(text.contains("unfence --data-dir " + dir.root()), text);
     }
