@@ -45,45 +45,30 @@ public final class Errors {
   /// What the caller gets for a change that was sent and ended with `error`.
   static EtcdException ofSentWrite(EtcdException error) {
     boolean unknown =
-        switch (error.code()) {
-          // RESOURCE_EXHAUSTED: the response may have been too large, and etcd applies the write
-          // that exceeds its quota.
-          case CANCELED,
-              UNKNOWN,
-              DEADLINE_EXCEEDED,
-              RESOURCE_EXHAUSTED,
-              ABORTED,
-              INTERNAL,
-              UNAVAILABLE,
-              OK ->
-              REFUSALS.stream().noneMatch(refusal -> refusal.text().equals(error.text()));
-          case INVALID_ARGUMENT,
-              NOT_FOUND,
-              ALREADY_EXISTS,
-              PERMISSION_DENIED,
-              FAILED_PRECONDITION,
-              OUT_OF_RANGE,
-              UNIMPLEMENTED,
-              DATA_LOSS,
-              UNAUTHENTICATED ->
-              false;
-        };
+        !rejectsRequest(error.code()) && REFUSALS.stream().noneMatch(refusal -> is(error, refusal));
     return unknown && !isMemberRefusal(error) ? new UnknownOutcomeException(error) : error;
   }
 
   /// Returns whether another member, or the same one later, may succeed. It does not say whether
   /// the request may be sent again.
   public static boolean isTransient(Throwable failure) {
-    return switch (of(failure).code()) {
-      case UNAVAILABLE,
+    return !rejectsRequest(of(failure).code()) || is(failure, RpcError.NOT_SUPPORTED_FOR_LEARNER);
+  }
+
+  /// Returns whether the code says that the request was judged, and has changed nothing.
+  private static boolean rejectsRequest(RpcError.Code code) {
+    return switch (code) {
+      // RESOURCE_EXHAUSTED: the response may have been too large, and etcd applies the write that
+      // exceeds its quota.
+      case CANCELED,
           UNKNOWN,
-          INTERNAL,
-          ABORTED,
-          CANCELED,
-          RESOURCE_EXHAUSTED,
           DEADLINE_EXCEEDED,
+          RESOURCE_EXHAUSTED,
+          ABORTED,
+          INTERNAL,
+          UNAVAILABLE,
           OK ->
-          true;
+          false;
       case INVALID_ARGUMENT,
           NOT_FOUND,
           ALREADY_EXISTS,
@@ -93,7 +78,7 @@ public final class Errors {
           UNIMPLEMENTED,
           DATA_LOSS,
           UNAUTHENTICATED ->
-          is(failure, RpcError.NOT_SUPPORTED_FOR_LEARNER);
+          true;
     };
   }
 

@@ -11,10 +11,10 @@ import dev.etcdj.etcdctl.console.Failure;
 import dev.etcdj.etcdctl.flags.Arguments;
 import dev.etcdj.etcdctl.flags.Flag;
 import dev.etcdj.etcdctl.output.Answer;
-import dev.etcdj.etcdctl.output.Hex;
 import dev.etcdj.etcdctl.text.ErrorText;
 import dev.etcdj.etcdctl.text.GoText;
 import dev.etcdj.proto.status.EtcdException;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
@@ -67,7 +67,7 @@ public final class LeaseCommands {
 
   private static void list(LeaseListResponse list, Console console) {
     console.line("found " + list.ids().size() + " leases");
-    list.ids().forEach(id -> console.line(Hex.of(id, 16)));
+    list.ids().forEach(id -> console.line(HexFormat.of().toHexDigits(id)));
   }
 
   /// `lease timetolive`.
@@ -178,6 +178,6 @@ public final class LeaseCommands {
   }
 
   private static String about(long id, String news) {
-    return "lease " + Hex.of(id, 16) + " " + news;
+    return "lease " + HexFormat.of().toHexDigits(id) + " " + news;
   }
 }

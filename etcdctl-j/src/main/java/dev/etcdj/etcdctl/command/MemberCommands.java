@@ -9,7 +9,6 @@ import dev.etcdj.etcdctl.console.Failure;
 import dev.etcdj.etcdctl.flags.Arguments;
 import dev.etcdj.etcdctl.flags.Flag;
 import dev.etcdj.etcdctl.output.Answer;
-import dev.etcdj.etcdctl.output.Hex;
 import dev.etcdj.etcdctl.text.GoText;
 import java.util.ArrayList;
 import java.util.List;
@@ -143,6 +142,6 @@ public final class MemberCommands {
   }
 
   private static String change(long id, String what, ResponseHeader header) {
-    return "Member " + Hex.padded(id) + " " + what + " cluster " + Hex.padded(header.clusterId());
+    return "Member %16x %s cluster %16x".formatted(id, what, header.clusterId());
   }
 }

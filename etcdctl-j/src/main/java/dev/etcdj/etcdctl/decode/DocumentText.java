@@ -7,6 +7,7 @@ import com.google.gson.JsonPrimitive;
 import com.google.gson.stream.JsonWriter;
 import com.google.protobuf.ByteString;
 import dev.etcdj.proto.text.GoQuotes;
+import dev.etcdj.proto.text.SafeText;
 import java.io.IOException;
 import java.io.StringWriter;
 import java.io.UncheckedIOException;
@@ -14,7 +15,6 @@ import java.util.Base64;
 import java.util.HexFormat;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.function.IntFunction;
 import java.util.regex.Pattern;
 import org.yaml.snakeyaml.DumperOptions;
 import org.yaml.snakeyaml.DumperOptions.FlowStyle;
@@ -66,9 +66,7 @@ public final class DocumentText {
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
-    return escape(
-        text.toString(),
-        point -> escape(Character.highSurrogate(point)) + escape(Character.lowSurrogate(point)));
+    return escape(text.toString(), false);
   }
 
   private static void write(JsonWriter writer, JsonElement element) throws IOException {
@@ -110,7 +108,7 @@ public final class DocumentText {
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
-    return escape(text.toString(), point -> "\\U" + HexFormat.of().toHexDigits(point));
+    return escape(text.toString(), true);
   }
 
   private static void emit(Emitter emitter, JsonElement element, int depth) throws IOException {
@@ -158,27 +156,16 @@ public final class DocumentText {
   }
 
   /// Escapes what the libraries leave within double quotes, such as bidirectional controls.
-  private static String escape(String text, IntFunction<String> supplementary) {
-    if (text.codePoints().allMatch(DocumentText::isSafe)) {
-      return text;
-    }
-    StringBuilder safe = new StringBuilder(text.length());
-    text.codePoints()
-        .forEach(
-            point -> {
-              if (isSafe(point)) {
-                safe.appendCodePoint(point);
-              } else {
-                safe.append(
-                    Character.isBmpCodePoint(point)
-                        ? escape((char) point)
-                        : supplementary.apply(point));
-              }
-            });
-    return safe.toString();
-  }
-
-  private static String escape(char unit) {
-    return "\\u" + HexFormat.of().toHexDigits(unit);
+  private static String escape(String text, boolean isYaml) {
+    return SafeText.escape(
+        text,
+        point -> {
+          if (isYaml && !Character.isBmpCodePoint(point)) {
+            return "\\U" + HexFormat.of().toHexDigits(point);
+          }
+          return isSafe(point)
+              ? Character.toString(point)
+              : SafeText.json(Character.toString(point));
+        });
   }
 }

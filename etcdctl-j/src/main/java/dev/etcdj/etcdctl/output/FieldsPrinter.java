@@ -30,6 +30,7 @@ import dev.etcdj.etcdctl.output.EndpointAnswer.Status;
 import dev.etcdj.etcdctl.text.GoDuration;
 import dev.etcdj.etcdctl.text.GoText;
 import dev.etcdj.proto.etcdserverpb.MoveLeaderResponse;
+import java.util.HexFormat;
 import java.util.List;
 
 /// A line `"Name" : value` per field, texts quoted; ids in hexadecimal when asked.
@@ -197,7 +198,7 @@ final class FieldsPrinter extends Printer {
   }
 
   private String leaseId(long id) {
-    return hex ? Hex.of(id, 16) : Long.toString(id);
+    return hex ? HexFormat.of().toHexDigits(id) : Long.toString(id);
   }
 
   private void header(ResponseHeader header) {

@@ -34,7 +34,7 @@ public final class SafeText {
   }
 
   /// Replaces each unprintable character. A text without one is not copied.
-  static String escape(String text, IntFunction<String> replacement) {
+  public static String escape(String text, IntFunction<String> replacement) {
     StringBuilder escaped = null;
     int copied = 0;
     for (int at = 0; at < text.length(); ) {
