@@ -60,10 +60,11 @@ restore:
   revision: 0
   # 0: the newest timeline that begins before that point.
   timeline: 0
-  # Records in the backup that this cluster replaces the old one, whose members then exit. Leave it off for a drill.
+  # Set one of these two. A take-over replaces the backup's cluster, whose members exit. A copy leaves it and its backup alone.
   takeOver: false
-  # Lets no client renew its lease, so that holders of locks learn of the restore.
-  expireLeases: false
+  copy: false
+  # Takes users, roles and passwords back too. Otherwise they are the backup's newest.
+  users: false
 
 # Ordinals of members. Each gets an idle pod with its volume, for `kubectl exec`.
 tools: []

@@ -6,7 +6,7 @@ Helm runs the Jobs in turn and stops at one that fails. It does not run them in 
 {{- if or $restore.time $restore.revision $restore.timeline }}
 {{- $name := include "etcd-j.name" . }}
 {{- if .Values.replicas }}
-  {{- fail "a restore needs replicas=0. To start the members after a restore, add `--set restore.time=,restore.revision=0,restore.timeline=0,restore.takeOver=false`" }}
+  {{- fail "a restore needs replicas=0. To start the members after a restore, add `--set restore.time=,restore.revision=0,restore.timeline=0,restore.takeOver=false,restore.copy=false`" }}
 {{- else if eq (empty $restore.time) (empty $restore.revision) }}
   {{- fail "a restore needs either restore.time or restore.revision" }}
 {{- else if and $restore.timeline (eq (toString $restore.time) "newest") }}
@@ -15,6 +15,8 @@ Helm runs the Jobs in turn and stops at one that fails. It does not run them in 
   {{- fail "a restore needs the volumes: add `--set-json 'tools=[]'`" }}
 {{- else if not .Values.backup.url }}
   {{- fail "a restore needs backup.url" }}
+{{- else if eq (empty $restore.takeOver) (empty $restore.copy) }}
+  {{- fail "a restore needs either restore.takeOver, which replaces the cluster of this backup and stops it, or restore.copy, which leaves it alone" }}
 {{- else if not (and .Release.IsUpgrade (lookup "v1" "PersistentVolumeClaim" .Release.Namespace (printf "data-%s-0" $name))) }}
   {{- fail (printf "a restore needs `helm upgrade` and the volume claim data-%s-0: install the chart without a restore first" $name) }}
 {{- end }}
@@ -34,11 +36,9 @@ Helm runs the Jobs in turn and stops at one that fails. It does not run them in 
   {{- with $restore.timeline }}
     {{- $words = append $words (printf "--timeline=%d" (int64 .)) }}
   {{- end }}
-  {{- if $restore.takeOver }}
-    {{- $words = append $words "--take-over" }}
-  {{- end }}
-  {{- if $restore.expireLeases }}
-    {{- $words = append $words "--expire-leases" }}
+  {{- $words = append $words (ternary "--copy" "--take-over" (empty $restore.takeOver)) }}
+  {{- if $restore.users }}
+    {{- $words = append $words "--restore-users" }}
   {{- end }}
   {{- /* With a new token, the cluster has a new ID, and no member with the old data can pass for one of it. */}}
   {{- $words = concat $words (list (printf "--name=%s" $pod) (printf "--initial-cluster=%s=%s" $pod $peerUrl)
