@@ -115,8 +115,8 @@ public final class Maintenance {
   }
 
   /// Lets the cluster of the member at `endpoint` continue another cluster's backup with a new
-  /// timeline. It fails while the other cluster uploads. The result comes when this cluster can be
-  /// restored, so the call needs a long timeout.
+  /// timeline, which stops that cluster. It fails while the member sees that cluster upload. The
+  /// result comes when this cluster can be restored, so the call needs a long timeout.
   public CompletableFuture<BackupStatusResponse> claimBackup(String endpoint) {
     return backup(endpoint, BackupGrpc.getClaimMethod(), Retry.WRITE);
   }

@@ -42,7 +42,7 @@ public final class BackupCommands {
   public static CtlCommand claim() {
     return action(
         "backup claim",
-        "Continues the backup of a stopped cluster with this cluster's data, in a new timeline",
+        "Continues another cluster's backup with this cluster's data, and keeps that cluster out",
         Maintenance::claimBackup);
   }
 

@@ -81,7 +81,9 @@ final class BackupRules {
         evidence,
         // The member advises a claim only if no other cluster uploads.
         backup.getRemedy().contains("backup claim")
-            ? next.change("backup claim", "only if this cluster has the data that you want")
+            ? next.change(
+                "backup claim",
+                "only if this cluster is to replace the other one, which then stops")
             : next.after("you have applied that remedy"));
   }
 }

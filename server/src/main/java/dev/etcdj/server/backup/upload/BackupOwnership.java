@@ -58,11 +58,16 @@ final class BackupOwnership {
     long end = head.end().index();
     TimelineClaim owner = TimelineClaim.owner(head.timelineId());
     Boolean matches = log.matches(head.fingerprint(), end);
+    // An object that ends among the entries which its writer read from the WAL understates its
+    // revision, so this member's own copy of the last entry counts. 0 means that it is unknown.
+    long revisionThen =
+        Boolean.TRUE.equals(matches) ? log.get(end).revision() : head.end().revision();
     // An entry adds at most one revision, so only a recovery explains many more.
     boolean isBumped =
-        RecoveryRevision.isLater(
-            log.get(log.lastIndex()).revision(),
-            head.end().revision() + Math.max(0, log.lastIndex() - end));
+        revisionThen != 0
+            && RecoveryRevision.isLater(
+                log.get(log.lastIndex()).revision(),
+                revisionThen + Math.max(0, log.lastIndex() - end));
     if (isBumped) {
       if (claims().contains(owner) || isRestoredFrom(head)) {
         return Verdict.BEGIN_TIMELINE;

@@ -98,6 +98,9 @@ public final class BackupUploader {
   /// The timeline whose cluster the operator wants to replace. It counts while `isClaimMade`.
   private long claimedTimelineId;
 
+  /// Whether that cluster was uploading when the claim was made.
+  private boolean isOwnerAlive;
+
   /// When the backup last had all entries of this member.
   private long caughtUpNanos;
 
@@ -366,14 +369,18 @@ public final class BackupUploader {
   }
 
   /// A claim waits until this member is certain that the backup is not its own cluster's. It does
-  /// not extend to a timeline that begins afterwards.
+  /// not extend to a timeline that begins afterwards, or to a cluster that is seen to upload.
   private boolean isClaimed(LogHeader head) {
     if (claimRequest.isOpen() && !isClaimMade && report.isRefused() && clock.isCurrent()) {
       isClaimMade = true;
       claimedTimelineId = head.timelineId();
+      isOwnerAlive = head.sequence() > verdictSequence && !known.isSilent();
       LOG.atInfo().addKeyValue("timeline", head.end().timeline()).log("claiming the backup");
     }
-    return isClaimMade && claimedTimelineId == head.timelineId() && !ownership.isCopy();
+    return isClaimMade
+        && !isOwnerAlive
+        && claimedTimelineId == head.timelineId()
+        && !ownership.isCopy();
   }
 
   /// `head` is known to hold this cluster's log.
@@ -601,7 +608,7 @@ public final class BackupUploader {
   }
 
   /// Lets this cluster continue another cluster's backup with a new timeline, which fences that
-  /// cluster. It deletes nothing, and a copy cannot do it.
+  /// cluster. It deletes nothing. It fails on a copy, and while this member sees the other upload.
   ///
   /// @return completes when this cluster can be restored from the backup; fails with an
   ///     `IOException` that names the cause

@@ -5,9 +5,11 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import dev.etcdj.server.backup.archive.BackupPoint;
 import dev.etcdj.server.backup.archive.BackupRevisions;
 import dev.etcdj.server.backup.archive.CopyIds;
 import dev.etcdj.server.backup.archive.FoundingRestore;
+import dev.etcdj.server.backup.archive.LogHeader;
 import dev.etcdj.server.backup.archive.RestoreTarget;
 import dev.etcdj.server.backup.archive.TakeOver;
 import dev.etcdj.server.backup.upload.BackupHealth.State;
@@ -131,7 +133,7 @@ class BackupClaimTest extends BackupWorld {
   }
 
   @Test
-  void noClaimIsAdvisedWhileTheOwnerLivesEvenIfItIsIdle() throws IOException {
+  void aClaimIsNotAdvisedAndFailsWhileTheOwnerLivesEvenIfItIsIdle() throws IOException {
     Node owner = new Node(1, "a").leads();
     run(3, owner);
     idle(6, owner);
@@ -141,7 +143,10 @@ class BackupClaimTest extends BackupWorld {
       idle(1, owner, other);
       assertFalse(other.uploader.status().remedy().contains("claim"));
     }
-    assertTrue(other.uploader.status().remedy().endsWith("a --backup-url of its own"));
+    CompletableFuture<Void> claim = other.uploader.requestClaim();
+    idle(2, owner, other);
+    assertTrue(claim.exceptionNow().getMessage().endsWith("a --backup-url of its own"));
+    assertEquals(List.of("1:1-3"), ranges());
   }
 
   @Test
@@ -254,6 +259,20 @@ class BackupClaimTest extends BackupWorld {
     member.bump = 1_000_000_000;
     run(20, member);
     assertEquals(List.of("1:1-3", "2:1000000004-1000000023"), ranges());
+  }
+
+  @Test
+  void aHeaderThatUnderstatesItsRevisionIsNotTakenForARecovery() throws IOException {
+    Node member = new Node(1, "a").leads();
+    member.bump = RecoveryRevision.BUMP;
+    run(3, member);
+    LogHeader last = reader().newestHeader();
+    BackupPoint low = new BackupPoint(1, 3, last.end().revision() - 100_000, nowMillis);
+    reader()
+        .append(
+            new LogHeader(4, last.timelineId(), 2, 2, 4, low, 0, last.fingerprint()), List.of());
+    run(5, member);
+    assertEquals(1, newest().timeline());
   }
 
   @Test

@@ -76,6 +76,7 @@ class TakeOverCheckTest extends BackupWorld {
     run(30, old);
     Node other = obeying(old.successor("other"), new MemoryFileStore());
     other.bump = bump;
+    run(2, other);
     run(25, old, other);
     assertTrue(isFenced(old));
     assertFalse(isFenced(other));

@@ -91,8 +91,8 @@ final class DisasterMutants {
               Rule.COPY,
               "disaster: a copy claims the original's backup",
               UPLOADER,
-              "head.timelineId() && !ownership.isCopy()",
-              "head.timelineId()"));
+              "&& !ownership.isCopy();",
+              ";"));
 
   private DisasterMutants() {}
 }
