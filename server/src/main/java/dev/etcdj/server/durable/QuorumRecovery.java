@@ -3,8 +3,8 @@ package dev.etcdj.server.durable;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
 import dev.etcdj.core.membership.PeerDirectory;
+import dev.etcdj.core.statemachine.apply.EntryReplay;
 import dev.etcdj.core.statemachine.state.ClusterMembership;
-import dev.etcdj.core.statemachine.state.CommandExecutor;
 import dev.etcdj.core.statemachine.state.LeaseStore;
 import dev.etcdj.core.statemachine.state.ReplicatedState;
 import dev.etcdj.mvcc.KvStore;
@@ -176,14 +176,13 @@ public final class QuorumRecovery {
     ReplicatedState state =
         ReplicatedState.forReplay(backend, leases, membership, (_, _) -> {}, REPLAY);
     try {
-      CommandExecutor executor = new CommandExecutor(state);
-      executor.resume(applied);
+      EntryReplay replay = new EntryReplay(state, applied);
       for (Entry entry : log.entries()) {
         if (!backend.hasRoom()) {
           commit();
         }
         if (entry.index() > applied) {
-          apply(entry, executor);
+          apply(entry, replay);
         }
       }
       return state.revision();
@@ -192,9 +191,9 @@ public final class QuorumRecovery {
     }
   }
 
-  private static void apply(Entry entry, CommandExecutor executor) {
+  private static void apply(Entry entry, EntryReplay replay) {
     try {
-      executor.replay(entry);
+      replay.apply(entry);
     } catch (IOException e) {
       throw new InvariantViolation("entry " + entry.index() + " does not decode: " + e);
     }

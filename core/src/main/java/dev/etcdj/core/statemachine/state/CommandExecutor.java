@@ -3,8 +3,6 @@ package dev.etcdj.core.statemachine.state;
 import com.google.protobuf.ByteString;
 import dev.etcdj.core.statemachine.auth.AuthInfo;
 import dev.etcdj.core.statemachine.auth.AuthState;
-import dev.etcdj.core.statemachine.wire.EntryDecoder;
-import dev.etcdj.core.statemachine.wire.RaftpbConfChangeCodec;
 import dev.etcdj.mvcc.WriteTxn;
 import dev.etcdj.mvcc.backend.WriteBatch;
 import dev.etcdj.mvcc.schema.Meta;
@@ -20,9 +18,6 @@ import dev.etcdj.proto.status.EtcdException;
 import dev.etcdj.proto.status.RpcError;
 import dev.etcdj.raft.confchange.ConfChange;
 import dev.etcdj.raft.log.ConfState;
-import dev.etcdj.raft.log.Entry;
-import dev.etcdj.raft.log.EntryType;
-import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
@@ -91,27 +86,6 @@ public final class CommandExecutor {
       case Command.Nothing _ -> change(_ -> ApplyResult.DONE, index, term);
       case Command.Invalid invalid -> refused(invalid.cause(), index, term);
     };
-  }
-
-  /// Applies an entry of any type where no apply loop runs, and drops its result.
-  ///
-  /// @throws IOException if the entry does not decode
-  public void replay(Entry entry) throws IOException {
-    if (entry.type() != EntryType.NORMAL) {
-      var _ = beginConfChange(new RaftpbConfChangeCodec().decode(entry));
-      ConfState members = ClusterMembership.confState(state.membership().members());
-      var _ = finishConfChange(members, entry.index(), entry.term());
-    } else if (entry.data().isEmpty()) {
-      advanceConsistentIndex(entry.index(), entry.term());
-    } else {
-      replay(entry, EntryDecoder.command(entry.data().unsafeArray()));
-    }
-  }
-
-  /// As [#replay(Entry)], for an entry whose command the caller has decoded.
-  public void replay(Entry entry, Command command) throws IOException {
-    AuthInfo principal = EntryDecoder.header(entry.data().unsafeArray()).principal();
-    var _ = execute(command, principal, entry.index(), entry.term());
   }
 
   /// Checks the CORRUPT alarm, the NOSPACE alarm and the permissions, in this order (KV-23, KV-123,

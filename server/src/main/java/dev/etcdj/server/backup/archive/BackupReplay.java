@@ -1,6 +1,7 @@
 package dev.etcdj.server.backup.archive;
 
 import dev.etcdj.core.membership.PeerDirectory;
+import dev.etcdj.core.statemachine.apply.EntryReplay;
 import dev.etcdj.core.statemachine.state.ClusterMembership;
 import dev.etcdj.core.statemachine.state.CommandExecutor;
 import dev.etcdj.core.statemachine.state.LeaseStore;
@@ -22,7 +23,7 @@ public final class BackupReplay implements AutoCloseable {
 
   private final Backend backend;
   private final ReplicatedState state;
-  private final CommandExecutor executor;
+  private final EntryReplay replay;
   private final Runnable driveBackend;
 
   /// @param backend holds `snapshot`
@@ -56,8 +57,7 @@ public final class BackupReplay implements AutoCloseable {
             new ClusterMembership(0, 0, Integer.MAX_VALUE, PeerDirectory.NONE),
             events,
             options);
-    this.executor = new CommandExecutor(state);
-    executor.resume(snapshot.point().index());
+    this.replay = new EntryReplay(state, snapshot.point().index());
   }
 
   /// Applies the next entry, and returns the revision after it.
@@ -67,9 +67,9 @@ public final class BackupReplay implements AutoCloseable {
     }
     Entry entry = next.entry();
     if (entry.type() == EntryType.NORMAL) {
-      executor.replay(entry);
+      replay.apply(entry);
     } else {
-      executor.advanceConsistentIndex(entry.index(), entry.term());
+      replay.skip(entry);
     }
     // One slice of a compaction for each entry keeps the store near the size that it had.
     var _ = state.kv().doWork();

@@ -2,10 +2,10 @@ package dev.etcdj.server.durable.convert;
 
 import dev.etcdj.core.membership.Member;
 import dev.etcdj.core.membership.PeerDirectory;
+import dev.etcdj.core.statemachine.apply.EntryReplay;
 import dev.etcdj.core.statemachine.space.IndexMemory;
 import dev.etcdj.core.statemachine.state.ClusterMembership;
 import dev.etcdj.core.statemachine.state.Command;
-import dev.etcdj.core.statemachine.state.CommandExecutor;
 import dev.etcdj.core.statemachine.state.LeaseStore;
 import dev.etcdj.core.statemachine.state.ReplicatedState;
 import dev.etcdj.core.statemachine.wire.EntryDecoder;
@@ -125,8 +125,7 @@ record StoreRebuild(DataDir dir, long index, StorageVersion version, boolean dam
         ReplicatedState.forReplay(backend, leases, membership, (_, _) -> {}, OPTIONS);
     DemandingCommit commit = new DemandingCommit(backend, () -> {});
     try (KvStore kv = state.kv()) {
-      CommandExecutor executor = new CommandExecutor(state);
-      executor.resume(0);
+      EntryReplay replay = new EntryReplay(state, 0);
       for (long applied = 0; applied < index; ) {
         Window window = new Window(applied, heapBytes / 8);
         List<Entry> entries = Wal.read(FILES, dir.wal(), 0, window).entries();
@@ -134,7 +133,7 @@ record StoreRebuild(DataDir dir, long index, StorageVersion version, boolean dam
           if (!backend.hasRoom()) {
             commit.run();
           }
-          apply(entries.get(Math.toIntExact(applied)), executor);
+          apply(entries.get(Math.toIntExact(applied)), replay);
           DirectoryImport.requireMemory(
               new IndexMemory(kv.indexBytes() + leases.heapBytes()), heapBytes);
         }
@@ -144,12 +143,11 @@ record StoreRebuild(DataDir dir, long index, StorageVersion version, boolean dam
     }
   }
 
-  private static void apply(Entry entry, CommandExecutor executor)
-      throws StartException, IOException {
+  private static void apply(Entry entry, EntryReplay replay) throws StartException, IOException {
     if (entry.type() == EntryType.NORMAL && !entry.data().isEmpty()) {
-      executor.replay(entry, V2Membership.command(entry));
+      replay.apply(entry, V2Membership.command(entry));
     } else {
-      executor.replay(entry);
+      replay.apply(entry);
     }
   }
 
