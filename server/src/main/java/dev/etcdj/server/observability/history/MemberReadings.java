@@ -1,12 +1,12 @@
 package dev.etcdj.server.observability.history;
 
-import dev.etcdj.core.membership.Member;
 import dev.etcdj.core.membership.Membership;
 import dev.etcdj.proto.check.OwnedBy;
 import dev.etcdj.proto.etcdjpb.DescribeResponse;
 import dev.etcdj.proto.etcdjpb.HistoryReading;
 import dev.etcdj.proto.etcdjpb.QuotasRequest;
 import dev.etcdj.proto.etcdserverpb.StatusResponse;
+import dev.etcdj.server.api.service.cluster.ClusterOperations;
 import dev.etcdj.server.api.service.inspect.InspectOperations;
 import dev.etcdj.server.observability.metrics.Metrics;
 import java.util.Comparator;
@@ -81,16 +81,7 @@ public final class MemberReadings {
         .setShortage(described.getShortage())
         .addAllCertificates(described.getCertificatesList())
         .putSettings(RETENTION, described.getSettingsOrDefault(RETENTION, ""));
-    for (Member member : membership.members()) {
-      reading
-          .getMembersBuilder()
-          .addMembersBuilder()
-          .setID(member.id())
-          .setName(member.name())
-          .addAllPeerURLs(member.peerUrls())
-          .addAllClientURLs(member.clientUrls())
-          .setIsLearner(member.learner());
-    }
+    reading.getMembersBuilder().addAllMembers(ClusterOperations.messages(membership.members()));
     inspect.quotas.build(QuotasRequest.getDefaultInstance()).getQuotasList().stream()
         .sorted(
             Comparator.comparingDouble(

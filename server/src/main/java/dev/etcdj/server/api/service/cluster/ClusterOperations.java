@@ -202,7 +202,8 @@ public final class ClusterOperations {
     }
   }
 
-  private static List<Member> messages(List<dev.etcdj.core.membership.Member> members) {
+  /// The members as the API describes them.
+  public static List<Member> messages(List<dev.etcdj.core.membership.Member> members) {
     return members.stream()
         .map(
             member ->
