@@ -38,6 +38,7 @@ module dev.etcdj.proto {
       dev.etcdj.client,
       etcd.j.server;
   exports dev.etcdj.proto.text to
+      dev.etcdj.mvcc,
       etcd.j.core,
       etcd.j.server;
   exports dev.etcdj.proto.wire to
