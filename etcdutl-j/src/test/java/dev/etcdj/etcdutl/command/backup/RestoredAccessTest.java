@@ -80,6 +80,16 @@ class RestoredAccessTest {
   }
 
   @Test
+  void aStateFromBeforeAuthenticationWasEnabledNeedsALogin() throws Exception {
+    restore(0, "data", "--copy", "--revision=1");
+    try (EtcdServer server = EtcdServer.builder().dataDir(folder.resolve("data")).start();
+        Client root = open(server, "new")) {
+      assertTrue(root.auth().status().get().enabled());
+      assertEquals(List.of(), root.kv().get(KEY).get().kvs());
+    }
+  }
+
+  @Test
   void aRestoreRefusesWhileDamageMayHideAChangeOfUsers() throws IOException {
     long next = backup.logSequences(0).getLast() + 1;
     Files.write(url.resolve("log/%016d".formatted(next)), new byte[10]);

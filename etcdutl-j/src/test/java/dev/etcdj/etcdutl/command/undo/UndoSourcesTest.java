@@ -6,7 +6,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import dev.etcdj.client.Client;
-import dev.etcdj.client.blocking.BlockingAuth;
 import dev.etcdj.client.kv.DeleteRequest;
 import dev.etcdj.client.kv.GetRequest;
 import dev.etcdj.client.kv.KeyRange;
@@ -67,33 +66,6 @@ class UndoSourcesTest {
   void stop() {
     client.close();
     server.close();
-  }
-
-  @Test
-  void aRestoreWarnsThatAuthenticationMayBeOff() throws Exception {
-    start("one", "backup");
-    long before = put("k", "1");
-    put("k", "2");
-    BlockingAuth auth = client.blocking().auth();
-    auth.addUser("root", "secret");
-    auth.grantRole("root", "root");
-    auth.enable();
-    server.close();
-
-    ByteArrayOutputStream text = new ByteArrayOutputStream();
-    PrintStream out = new PrintStream(text, true, UTF_8);
-    List<String> line =
-        List.of(
-            "backup",
-            "restore",
-            "--backup-url=" + folder.resolve("backup"),
-            "--data-dir=" + folder.resolve("restored"),
-            "--revision=" + before);
-    assertEquals(0, new Etcdutl(out, out).run(line), () -> text.toString(UTF_8));
-    assertHas(
-        text.toString(UTF_8),
-        "user add root\n  user grant-role root root\n  auth enable\n",
-        "authentication may be off");
   }
 
   @ParameterizedTest

@@ -320,7 +320,10 @@ class SetupIncidentTest extends IncidentFixture {
       earlier.put("k", 1);
       ctl("backup status");
     }
-    connectByEnvironment(member("m2").set("backup-url", backup).start());
+    // An empty member would not start on that backup.
+    IncidentMember other = member("m2").start();
+    other.put("k", 1);
+    connectByEnvironment(other.set("backup-url", backup).start());
     follow(Kind.BACKUP_REFUSED, "backup claim");
     ctl("backup status");
   }

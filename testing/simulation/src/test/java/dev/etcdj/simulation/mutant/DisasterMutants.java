@@ -74,7 +74,7 @@ final class DisasterMutants {
               "disaster: a replaced member forgets its mark",
               SERVER + "durable/Fence.java",
               "write(files, path, raised.join());",
-              "delete(files, path);"),
+              "var _ = files.deleteDurably(path);"),
           Mutant.ofRule(
               Rule.ONE_CLUSTER,
               "disaster: a replaced member forgets its proof when it is set aside",

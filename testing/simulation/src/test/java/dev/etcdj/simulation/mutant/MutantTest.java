@@ -47,8 +47,11 @@ class MutantTest {
           entry("reads: a restarted voter votes at once", 42),
           entry("disaster: a waiting founder clears its data directory without looking", 37),
           entry("disaster: nobody checks the objects after their upload", 121),
-          entry("disaster: a restore by time ignores that the clock has jumped", 501),
-          entry("disaster: members bootstrap beside a recovered one", 22));
+          entry("disaster: a restore by time ignores that the clock has jumped", 247),
+          entry("disaster: recover-quorum is advised although members do not respond", 114),
+          entry("disaster: members bootstrap beside their backup", 47),
+          entry("disaster: a founder replaces a cluster that uploads", 40),
+          entry("disaster: a copy claims the original's backup", 98));
 
   private static final String WANTED = System.getProperty("mutants", "all");
 
