@@ -18,7 +18,6 @@ import dev.etcdj.core.statemachine.wire.AuthCommands;
 import dev.etcdj.proto.authpb.Permission;
 import dev.etcdj.proto.authpb.Role;
 import dev.etcdj.proto.authpb.User;
-import dev.etcdj.proto.authpb.UserAddOptions;
 import dev.etcdj.proto.etcdserverpb.AuthEnableRequest;
 import dev.etcdj.proto.etcdserverpb.AuthRoleAddRequest;
 import dev.etcdj.proto.etcdserverpb.AuthRoleDeleteRequest;
@@ -66,24 +65,30 @@ final class AuthFileChanges {
   ///     has just made it; another call continues from there
   void apply(AuthFile file) throws InterruptedException {
     // A name is recorded before it is added and until it is deleted, so a crash forgets none.
-    deleteDeparted(file);
     List<Permission> names = DeclaredNames.of(file);
-    if (!names.isEmpty() || state.get().roles().containsKey(DeclaredNames.ROLE)) {
-      applyRole(DeclaredNames.ROLE, names);
+    deleteDepartedUsers(file);
+    if (!names.isEmpty()) {
+      grantMissing(DeclaredNames.ROLE, names);
+    }
+    // A watch ends as soon as its permission is gone, so what replaces a permission comes first.
+    for (var role : file.roles().entrySet()) {
+      grantMissing(role.getKey(), role.getValue());
     }
     for (var role : file.roles().entrySet()) {
-      applyRole(role.getKey(), role.getValue());
+      revokeOthers(role.getKey(), role.getValue());
     }
     for (var user : file.users().entrySet()) {
       applyPassword(user.getKey(), user.getValue().password());
       applyGrants(user.getKey(), user.getValue());
     }
+    deleteDepartedRoles(file);
+    revokeOthers(DeclaredNames.ROLE, names);
     if (!state.get().enabled()) {
       log.apply(AUTH_ENABLE_FIELD_NUMBER, AuthEnableRequest.getDefaultInstance());
     }
   }
 
-  private void deleteDeparted(AuthFile file) throws InterruptedException {
+  private void deleteDepartedUsers(AuthFile file) throws InterruptedException {
     List<Permission> record = permissionsOf(DeclaredNames.ROLE);
     for (String name :
         DeclaredNames.departed(record, DeclaredNames.USER_PREFIX, file.users().keySet())) {
@@ -91,6 +96,10 @@ final class AuthFileChanges {
         deleteUser(name);
       }
     }
+  }
+
+  private void deleteDepartedRoles(AuthFile file) throws InterruptedException {
+    List<Permission> record = permissionsOf(DeclaredNames.ROLE);
     for (String name :
         DeclaredNames.departed(record, DeclaredNames.ROLE_PREFIX, file.roles().keySet())) {
       if (state.get().roles().containsKey(name)) {
@@ -106,13 +115,21 @@ final class AuthFileChanges {
         AUTH_USER_DELETE_FIELD_NUMBER, AuthUserDeleteRequest.newBuilder().setName(name).build());
   }
 
-  private void applyRole(String name, List<Permission> wanted) throws InterruptedException {
-    Role role = state.get().roles().get(name);
-    if (role == null) {
+  private void grantMissing(String name, List<Permission> wanted) throws InterruptedException {
+    if (!state.get().roles().containsKey(name)) {
       log.apply(AUTH_ROLE_ADD_FIELD_NUMBER, AuthRoleAddRequest.newBuilder().setName(name).build());
     }
+    for (Permission permission : wanted) {
+      if (!permissionsOf(name).contains(permission)) {
+        log.apply(
+            AUTH_ROLE_GRANT_PERMISSION_FIELD_NUMBER,
+            AuthRoleGrantPermissionRequest.newBuilder().setName(name).setPerm(permission).build());
+      }
+    }
+  }
+
+  private void revokeOthers(String name, List<Permission> wanted) throws InterruptedException {
     for (Permission held : permissionsOf(name)) {
-      // A grant may add a second entry for a range, so a changed access is revoked, too.
       if (!wanted.contains(held)) {
         log.apply(
             AUTH_ROLE_REVOKE_PERMISSION_FIELD_NUMBER,
@@ -121,13 +138,8 @@ final class AuthFileChanges {
                 .setKey(held.getKey())
                 .setRangeEnd(held.getRangeEnd())
                 .build());
-      }
-    }
-    for (Permission permission : wanted) {
-      if (!permissionsOf(name).contains(permission)) {
-        log.apply(
-            AUTH_ROLE_GRANT_PERMISSION_FIELD_NUMBER,
-            AuthRoleGrantPermissionRequest.newBuilder().setName(name).setPerm(permission).build());
+        // A grant may have added a second entry for this range, which the revocation has taken too.
+        grantMissing(name, wanted);
       }
     }
   }
@@ -139,16 +151,15 @@ final class AuthFileChanges {
   private void applyPassword(String name, @Nullable String password) throws InterruptedException {
     User user = state.get().users().get(name);
     if (user == null) {
-      AuthUserAddRequest add =
-          AuthUserAddRequest.newBuilder()
-              .setName(name)
-              .setOptions(UserAddOptions.newBuilder().setNoPassword(password == null))
-              .build();
+      // No password matches an empty hash. With `no_password` the user could never get one.
+      AuthUserAddRequest add = AuthUserAddRequest.newBuilder().setName(name).build();
       log.apply(AUTH_USER_ADD_FIELD_NUMBER, AuthCommands.withHash(add, hash(password)));
     } else if (password != null && user.getOptions().getNoPassword()) {
       // Such a user ignores a new password (AUTH-15).
       if (name.equals(AuthState.ROOT) && state.get().enabled()) {
-        LOG.warn("root was created without a password, and cannot get one while auth is enabled");
+        LOG.atWarn()
+            .addKeyValue("remedy", "run `etcdctl-j auth disable`, and restart this member")
+            .log("root was created with --no-password, and cannot get one while auth is enabled");
       } else {
         deleteUser(name);
         applyPassword(name, password);

@@ -62,8 +62,7 @@ class AuthFileTest {
       assertTrue(put(server, token, "/a/k").contains("revision"));
       assertTrue(put(server, token, "/a0").contains("permission denied"));
 
-      Path next = Files.writeString(folder.resolve("next"), USERS.formatted("second", "/b/"));
-      Files.move(next, file, StandardCopyOption.ATOMIC_MOVE);
+      replace(file, USERS.formatted("second", "/b/"));
       TestMember.await(() -> !login(server, "app", "two").isEmpty());
       assertEquals("", login(server, "app", "one"));
       token = login(server, "app", "two");
@@ -97,8 +96,7 @@ class AuthFileTest {
       assertTrue(socket.texts().take().contains("\"created\":true"));
       assertTrue(observe.next().contains("\"kv\""));
 
-      Path next = Files.writeString(folder.resolve("next"), "users: {root: {password-file: root}}");
-      Files.move(next, file, StandardCopyOption.ATOMIC_MOVE);
+      replace(file, "users: {root: {password-file: root}}");
       assertTrue(watch.next().contains("permission denied"));
       assertTrue(socket.texts().take().contains("permission denied"));
       assertFalse(observe.hasNext());
@@ -106,6 +104,58 @@ class AuthFileTest {
       assertFalse(login(server, "manual", "own").isEmpty());
       TestMember.await(() -> !post(server, "auth/role/list", root, "{}").contains("\"app\""));
       http.shutdownNow();
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource({"app, readwrite", "renamed, read"})
+  void aWatchGoesOnIfTheNextFileAllowsIt(String role, String access) throws Exception {
+    String users =
+        """
+        users: {root: {password-file: root}, app: {password-file: root, roles: [%1$s]}, %3$s: {}}
+        roles: {%1$s: [{prefix: k, access: %2$s}]}
+        """;
+    Files.writeString(folder.resolve("root"), "secret");
+    Path file = folder.resolve("auth.yaml");
+    Files.writeString(file, users.formatted("app", "read", "leaver"));
+    try (EtcdServer server = start(file);
+        HttpClient http = HttpClient.newHttpClient()) {
+      server.ready().get(60, TimeUnit.SECONDS);
+      String root = login(server, "root", "secret");
+      String create = "{\"create_request\":{\"key\":\"aw==\"}}";
+      Iterator<String> watch =
+          stream(http, server, "watch", login(server, "app", "secret"), create);
+      try {
+        assertTrue(watch.next().contains("\"created\":true"));
+
+        replace(file, users.formatted(role, access, "zed"));
+        TestMember.await(() -> post(server, "auth/user/list", root, "{}").contains("zed"));
+        // The last change takes the leaver out of the record.
+        String leaver = base64("user:leaver");
+        String record = "{\"role\":\"etcd-j-auth-file\"}";
+        TestMember.await(() -> !post(server, "auth/role/get", root, record).contains(leaver));
+        put(server, root, "k");
+        String next = watch.next();
+        assertTrue(next.contains("\"events\""), next);
+      } finally {
+        http.shutdownNow();
+      }
+    }
+  }
+
+  @Test
+  void aRootWithoutAPasswordCanGetOne() throws Exception {
+    Files.writeString(folder.resolve("root"), "secret");
+    Path file = Files.writeString(folder.resolve("auth.yaml"), "users: {root: {}}");
+    try (EtcdServer server = start(file)) {
+      server.ready().get(60, TimeUnit.SECONDS);
+      assertEquals("", login(server, "root", ""));
+      assertEquals("", login(server, "root", "secret"));
+    }
+    Files.writeString(file, "users: {root: {password-file: root}}");
+    try (EtcdServer server = start(file)) {
+      server.ready().get(60, TimeUnit.SECONDS);
+      assertFalse(login(server, "root", "secret").isEmpty());
     }
   }
 
@@ -190,6 +240,11 @@ class AuthFileTest {
         .iterator();
   }
 
+  private void replace(Path file, String text) throws IOException {
+    Path next = Files.writeString(folder.resolve("next"), text);
+    Files.move(next, file, StandardCopyOption.ATOMIC_MOVE);
+  }
+
   private EtcdServer start(Path file) throws Exception {
     return start(file, 4);
   }
@@ -216,8 +271,11 @@ class AuthFileTest {
   }
 
   private static String put(EtcdServer server, String token, String key) {
-    String encoded = Base64.getEncoder().encodeToString(key.getBytes(StandardCharsets.UTF_8));
-    return post(server, "kv/put", token, "{\"key\":\"" + encoded + "\"}");
+    return post(server, "kv/put", token, "{\"key\":\"" + base64(key) + "\"}");
+  }
+
+  private static String base64(String text) {
+    return Base64.getEncoder().encodeToString(text.getBytes(StandardCharsets.UTF_8));
   }
 
   private static URI url(String scheme, EtcdServer server, String path) {
