@@ -63,9 +63,14 @@ public final class AuthStore implements StatePart {
     return current;
   }
 
+  /// Whether authentication is enabled in the stored state.
+  public static boolean isEnabled(ReadView view) {
+    byte[] enabled = view.get(Bucket.AUTH, RowKeys.authEnabled());
+    return enabled != null && enabled.length == 1 && enabled[0] == 1;
+  }
+
   @Override
   public void load(ReadView view) {
-    byte[] enabled = view.get(Bucket.AUTH, RowKeys.authEnabled());
     byte[] revision = view.get(Bucket.AUTH, RowKeys.authRevision());
     Map<String, User> users = new HashMap<>();
     NamedRows.forEach(
@@ -79,7 +84,7 @@ public final class AuthStore implements StatePart {
         (name, row) -> roles.put(name.toStringUtf8(), parse(Role.parser(), row)));
     publish(
         AuthState.of(
-            enabled != null && enabled.length == 1 && enabled[0] == 1,
+            isEnabled(view),
             revision == null ? AuthState.INITIAL.revision() : RowKeys.authRevision(revision),
             users,
             roles));

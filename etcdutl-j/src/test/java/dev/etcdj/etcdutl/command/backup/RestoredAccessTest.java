@@ -98,6 +98,25 @@ class RestoredAccessTest {
   }
 
   @Test
+  void keysThatNeededALoginAreNotRestoredWithoutOne() throws Exception {
+    restore(0, "later", "--take-over");
+    try (EtcdServer server =
+            EtcdServer.builder()
+                .dataDir(folder.resolve("later"))
+                .settings(all -> all.backup(at -> at.url(url.toString())))
+                .start();
+        Client root = open(server, "new")) {
+      while (backup.newest().orElseThrow().timeline() == 1) {
+        Thread.sleep(20);
+      }
+      root.auth().disable().get();
+    }
+    assertTrue(restore(1, "data", "--copy").contains("authentication is enabled in the restored"));
+    restore(0, "data", "--copy", "--restore-users");
+    assertRestored("data", "old", List.of("leaver", "root"), List.of("gone"));
+  }
+
+  @Test
   void theLogHasALoginButNotItsToken() throws IOException {
     StringBuilder entries = new StringBuilder();
     var _ =

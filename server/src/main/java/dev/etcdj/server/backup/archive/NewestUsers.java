@@ -1,6 +1,7 @@
 package dev.etcdj.server.backup.archive;
 
 import com.google.protobuf.ByteString;
+import dev.etcdj.core.statemachine.state.AuthStore;
 import dev.etcdj.core.statemachine.state.Command;
 import dev.etcdj.core.statemachine.wire.EntryDecoder;
 import dev.etcdj.mvcc.backend.Backend;
@@ -49,7 +50,8 @@ final class NewestUsers implements RestorePlan.Sink, AutoCloseable {
   ///     own, whose members must all begin with the same users
   /// @param download a free name for the snapshot
   /// @param commit is called whenever the store has no room
-  /// @throws IOException also if the store has users, and later changes to them may be lost
+  /// @throws IOException also if the store has users, and later changes to them may be lost, or if
+  ///     the newest users would turn its authentication off
   static void keep(
       Backup backup,
       BackupPoint restored,
@@ -69,6 +71,7 @@ final class NewestUsers implements RestorePlan.Sink, AutoCloseable {
           isComplete = walk.obstacle() == null;
           if (isAfter(end, restored)) {
             var _ = new RestorePlan(backup, RestoreTarget.at(end)).run(newest);
+            requireNoLostLogin(store, newest.users);
             newest.copyTo(store, commit);
             source = end;
           }
@@ -83,6 +86,20 @@ final class NewestUsers implements RestorePlan.Sink, AutoCloseable {
       throw new IOException(
           "cannot keep the newest users, because the backup is damaged or has a gap after %s; add --restore-users to accept the users and passwords of the restored state"
               .formatted(source));
+    }
+  }
+
+  /// The restored state may have keys that were deleted before authentication was disabled.
+  private static void requireNoLostLogin(Backend restored, Backend newest) throws IOException {
+    if (needsLogin(restored) && !needsLogin(newest)) {
+      throw new IOException(
+          "authentication is enabled in the restored state, but not in the backup's newest; add --restore-users, and run `etcdctl-j auth disable` afterwards if anybody may read the restored keys");
+    }
+  }
+
+  private static boolean needsLogin(Backend store) {
+    try (ReadView view = store.read()) {
+      return AuthStore.isEnabled(view);
     }
   }
 
