@@ -61,9 +61,10 @@ public record MemberStorage(
   @FunctionalInterface
   public interface Revisions {
     /// For a member without a backup.
-    Revisions BY_CLOCK = known -> RecoveryRevision.above(known, InstantSource.system().millis());
+    Revisions BY_CLOCK =
+        (known, _) -> RecoveryRevision.above(known, InstantSource.system().millis());
 
-    long above(long highestKnown);
+    long above(long highestKnown, long clusterId);
   }
 
   /// Finds the members that the settings name. It may block.

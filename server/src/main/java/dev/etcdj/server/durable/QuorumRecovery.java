@@ -140,7 +140,8 @@ public final class QuorumRecovery {
     LeaseCheckpoints.removeAll(backend);
     InheritedLeases.expire(backend, this::commit);
     commit();
-    RestoredDataDir.bumpTo(revision, revisions.above(Math.max(revision, asked)), backend);
+    long raised = revisions.above(Math.max(revision, asked), log.metadata().clusterId());
+    RestoredDataDir.bumpTo(revision, raised, backend);
     commit();
     WalSnapshot begin = log.snapshot();
     if (!log.entries().isEmpty()) {

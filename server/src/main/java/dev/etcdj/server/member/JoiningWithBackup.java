@@ -102,14 +102,14 @@ record JoiningWithBackup(MemberStorage.Joining peers, ServerConfig config)
 
   @Override
   public MemberStorage.Revisions revisions() {
-    return known -> {
+    return (known, clusterId) -> {
       try (Backup objects = Backup.open(config.backup())) {
         // A share that is not mounted must not pass for an empty backup.
         objects.expectObjects();
-        return BackupRevisions.raise(objects, known, InstantSource.system());
+        return BackupRevisions.raise(objects, known, clusterId, InstantSource.system());
       } catch (IOException e) {
         LOG.atWarn().addKeyValue("error", e.getMessage()).log("cannot read the backup's revisions");
-        return peers.revisions().above(known);
+        return peers.revisions().above(known, clusterId);
       }
     };
   }

@@ -107,7 +107,7 @@ class QuorumRecoveryTest {
                 1 << 20,
                 backend,
                 install,
-                known -> RecoveryRevision.above(Math.max(known, highestInBackup), 0),
+                (known, _) -> RecoveryRevision.above(Math.max(known, highestInBackup), 0),
                 InitialCluster::of)
             .log();
     log.wal().close();

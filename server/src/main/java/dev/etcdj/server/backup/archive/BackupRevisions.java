@@ -49,10 +49,10 @@ public final class BackupRevisions {
   }
 
   /// Chooses and records the revision of a recovered quorum, which an object store that fails must
-  /// not prevent.
+  /// not prevent. A copy records nothing, because the backup may be the original's.
   ///
   /// @param known the highest revision of any member
-  public static long raise(Backup backup, long known, InstantSource clock) {
+  public static long raise(Backup backup, long known, long clusterId, InstantSource clock) {
     long highest = known;
     try {
       highest = Math.max(known, highest(backup));
@@ -60,7 +60,9 @@ public final class BackupRevisions {
       LOG.atWarn().addKeyValue("error", e.getMessage()).log("cannot read the backup's revisions");
     }
     long revision = RecoveryRevision.above(highest, clock.millis());
-    tryReserve(backup, revision);
+    if (!CopyIds.isCopy(clusterId)) {
+      tryReserve(backup, revision);
+    }
     return revision;
   }
 

@@ -20,6 +20,8 @@ import java.io.InterruptedIOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Instant;
+import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
@@ -147,6 +149,18 @@ class BackupClaimTest extends BackupWorld {
     idle(2, owner, other);
     assertTrue(claim.exceptionNow().getMessage().endsWith("a --backup-url of its own"));
     assertEquals(List.of("1:1-3"), ranges());
+  }
+
+  @Test
+  void aCopyThatRecoversItsQuorumRecordsNoRevision() throws IOException {
+    run(3, new Node(1, "a").leads());
+    InstantSource clock = InstantSource.fixed(Instant.ofEpochMilli(nowMillis));
+    long copy = CopyIds.mark(new InitialCluster(1, 7, List.of())).clusterId();
+
+    assertTrue(BackupRevisions.raise(reader(), 3, copy, clock) > 3);
+    assertEquals(3, BackupRevisions.highest(reader()));
+    long original = BackupRevisions.raise(reader(), 3, 7, clock);
+    assertEquals(original, BackupRevisions.highest(reader()));
   }
 
   @Test

@@ -246,14 +246,14 @@ final class PodProcess implements AutoJoin.Host {
             .thenAccept(lost -> after(0, () -> lost.ifPresentOrElse(this::failed, this::run)));
   }
 
-  private long raise(long known) {
+  private long raise(long known, long clusterId) {
     Share share = pod.settings.share();
     // The store may fail, and the process may end, at any time during the calls.
     world.checks.recoversQuorum(pod);
     long revision =
         share == null
             ? RecoveryRevision.above(known, pod.clock.millis())
-            : BackupRevisions.raise(share.open(this), known, pod.clock);
+            : BackupRevisions.raise(share.open(this), known, clusterId, pod.clock);
     world.checks.recovered();
     world.fences.tookOver(revision);
     world.fences.recovered(data);
