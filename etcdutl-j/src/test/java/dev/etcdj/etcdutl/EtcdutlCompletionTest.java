@@ -33,6 +33,7 @@ class EtcdutlCompletionTest {
         "'etcdutl snapshot ' | restore status",
         "etcdutl snapshot restore --skip | --skip-hash-check",
         "etcdutl hashkv --wr | --write-out",
+        "etcdutl hashkv --he | --help",
         "etcdutl completion po | powershell",
         "etcdutl help snap | snapshot",
         "etcdutl snapshot status back | backup.db",

@@ -107,6 +107,8 @@ public record CommandTable<C extends CommandInfo>(
         entries.add(new CompletionScripts.Entry(name + " " + word, word, List.of(), false));
       }
     }
-    return new CompletionScripts(tool, globalFlags, parents, entries).of(shell);
+    List<Flag> flags = new ArrayList<>(globalFlags);
+    flags.add(Flag.helpFor(tool));
+    return new CompletionScripts(tool, flags, parents, entries).of(shell);
   }
 }
