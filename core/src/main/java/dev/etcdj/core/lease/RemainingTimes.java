@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 /// ```
 ///
 /// No lease has the ID 0, so a pair with that ID serves as a separator: the leases after it have
-/// the flag `extended` set. etcd-j 0.2.0 ignores the separator, as it ignores any unknown lease ID.
+/// the flag `extended` set.
 ///
 /// @param term the term in which the sender was the leader
 /// @param appliedIndex the sender's applied index; `leases` reflects all grants and revokes up to

@@ -8,6 +8,7 @@ import dev.etcdj.etcdctl.top.ClusterReading.PrefixRate;
 import dev.etcdj.proto.etcdjpb.TopEntry;
 import dev.etcdj.proto.etcdjpb.TopRequest;
 import dev.etcdj.proto.etcdjpb.TopResponse;
+import dev.etcdj.proto.text.KeySeparators;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -90,17 +91,15 @@ final class HottestPrefixes implements AutoCloseable {
   }
 
   /// Members count all keys without a separator under the empty prefix; here each stands for
-  /// itself. For members of 0.2.0, only the slash is a separator.
+  /// itself.
   private static TopResponse prefixes(MemberInspector member) {
     TopResponse top = member.top(TopRequest.Group.PREFIX, TopRequest.Order.REQUESTS, FETCHED);
     List<TopEntry> entries = new ArrayList<>(top.getEntriesList());
     if (!entries.removeIf(entry -> entry.getName().isEmpty())) {
       return top;
     }
-    List<ByteString> counted = entries.stream().map(TopEntry::getName).toList();
     member.top(TopRequest.Group.KEY, TopRequest.Order.REQUESTS, FETCHED).getEntriesList().stream()
-        .filter(key -> key.getName().toStringUtf8().indexOf('/', 1) < 0)
-        .filter(key -> counted.stream().noneMatch(key.getName()::startsWith))
+        .filter(key -> KeySeparators.prefixLength(key.getName(), 1, Integer.MAX_VALUE) == 0)
         .forEach(entries::add);
     return top.toBuilder().clearEntries().addAllEntries(entries).build();
   }
