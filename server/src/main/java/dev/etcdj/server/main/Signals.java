@@ -43,7 +43,8 @@ final class Signals {
     try {
       if (status > KILLED) {
         int number = status - KILLED;
-        Libc.require("signal", number, SIG_DFL);
+        // It returns an address, whose lower half can look like an error.
+        var _ = Libc.call("signal", number, SIG_DFL);
         Libc.require("raise", number);
       }
     } catch (IOException e) {
