@@ -153,8 +153,7 @@ final class RemoteLeader implements LeaseLeader {
         usedRoute == Route.BATCH
             ? LeaseMessages.encodeBatch(ids)
             : LeaseMessages.keepAliveRequest(ids.getFirst()),
-        // The timeout is two election timeouts, because a leader that runs etcd-j 0.4.0 may delay
-        // its response to a batch by one election timeout.
+        // A leader that is silent for one election timeout may still be the leader.
         2 * limits.electionTimeoutNanos(),
         (status, body) -> {
           stopWaiting(waits);
