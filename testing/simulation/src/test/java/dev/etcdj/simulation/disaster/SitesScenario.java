@@ -87,6 +87,7 @@ final class SitesScenario {
   /// Empty members with auto-join get the same backup URL, and nobody runs a command. They must
   /// leave a cluster alone that uploads, and replace one that does not.
   private void installElsewhere() {
+    long damagedNanos = share.damagedNanos;
     PodWorld site = old.newSite();
     site.settings = old.settings.withListed(1);
     if (old.backupChecks.hasClockJumped()) {
@@ -100,7 +101,13 @@ final class SitesScenario {
       old.require(founder.data() == null, Rule.NO_FALSE_FENCE, founder::state);
     }
     stop(old);
-    old.await("the founder does not restore the backup", founder::serves);
+    old.await(
+        "the founder does not restore the backup",
+        () -> founder.serves() || share.damagedNanos != damagedNanos);
+    if (!founder.serves()) {
+      // A late upload has replaced an object, and only an operator may accept an older state.
+      return;
+    }
     old.count("sites replaced by auto-join");
     old.provenSinceNanos = old.time.now();
     old.wanted().forEach(Pod::start);
