@@ -436,13 +436,16 @@ public final class Backup implements AutoCloseable {
 
   /// Writes an object, and never replaces one: a share may have been mounted over the directory
   /// since the upload began.
-  void createOnce(String name, byte[] object) throws IOException {
+  ///
+  /// @return false if an equal object was there, which may be another member's
+  boolean createOnce(String name, byte[] object) throws IOException {
     // A request that is repeated after a lost response finds its own object.
-    if (!store().create(name, object)
-        && !Arrays.equals(object, store().get(name, Integer.MAX_VALUE))) {
+    boolean isNew = store().create(name, object);
+    if (!isNew && !Arrays.equals(object, store().get(name, Integer.MAX_VALUE))) {
       throw new IOException("cannot create object " + name + ", because another one has its name");
     }
     uploadedBytes.add(object.length);
+    return isNew;
   }
 
   /// Makes a snapshot whose parts are all uploaded count.

@@ -63,7 +63,6 @@ public final class PartUpload extends OutputStream {
     transfers.start(
         () -> {
           create(name, object);
-          created.add(name);
           return name;
         });
     bytes += filled;
@@ -73,7 +72,9 @@ public final class PartUpload extends OutputStream {
   private void create(String name, byte[] object) throws IOException {
     for (int attempt = 1; ; attempt++) {
       try {
-        backup.createOnce(name, object);
+        if (backup.createOnce(name, object)) {
+          created.add(name);
+        }
         return;
       } catch (IOException e) {
         if (attempt == ATTEMPTS || Thread.currentThread().isInterrupted()) {

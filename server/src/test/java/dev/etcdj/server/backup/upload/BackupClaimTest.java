@@ -10,6 +10,7 @@ import dev.etcdj.server.backup.archive.BackupRevisions;
 import dev.etcdj.server.backup.archive.CopyIds;
 import dev.etcdj.server.backup.archive.FoundingRestore;
 import dev.etcdj.server.backup.archive.LogHeader;
+import dev.etcdj.server.backup.archive.PartUpload;
 import dev.etcdj.server.backup.archive.RestoreTarget;
 import dev.etcdj.server.backup.archive.TakeOver;
 import dev.etcdj.server.backup.upload.BackupHealth.State;
@@ -149,6 +150,19 @@ class BackupClaimTest extends BackupWorld {
     idle(2, owner, other);
     assertTrue(claim.exceptionNow().getMessage().endsWith("a --backup-url of its own"));
     assertEquals(List.of("1:1-3"), ranges());
+  }
+
+  @Test
+  void aFailedSnapshotDeletesNoEqualPartOfAnotherMember() throws IOException {
+    try (PartUpload other = reader().uploadParts(1, 16)) {
+      other.write(new byte[16]);
+      other.finish();
+    }
+    try (PartUpload failed = reader().uploadParts(1, 16)) {
+      failed.write(new byte[160]);
+    }
+    assertEquals(
+        Set.of("parts/0000000000000001-00000000"), objects.subMap("parts/", "parts0").keySet());
   }
 
   @Test
