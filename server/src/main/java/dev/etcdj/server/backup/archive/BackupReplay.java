@@ -3,7 +3,6 @@ package dev.etcdj.server.backup.archive;
 import dev.etcdj.core.membership.PeerDirectory;
 import dev.etcdj.core.statemachine.apply.EntryReplay;
 import dev.etcdj.core.statemachine.state.ClusterMembership;
-import dev.etcdj.core.statemachine.state.CommandExecutor;
 import dev.etcdj.core.statemachine.state.LeaseStore;
 import dev.etcdj.core.statemachine.state.ReplicatedState;
 import dev.etcdj.mvcc.KvStore;
