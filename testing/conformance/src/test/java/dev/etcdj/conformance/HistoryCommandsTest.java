@@ -42,6 +42,7 @@ import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -268,13 +269,19 @@ class HistoryCommandsTest {
 
   @Test
   void aFailingBackupAndRefusedLoginsAreRecorded() throws Exception {
-    String url = Files.createFile(folder.resolve("file")).resolve("backup").toString();
+    Path share = folder.resolve("share");
+    Files.createSymbolicLink(share, Files.createDirectory(folder.resolve("disk")));
+    String url = Files.createDirectory(share.resolve("backup")).toString();
     try (EtcdServer server =
         EtcdServer.builder()
             .clock(clock)
             .settings(config -> config.backup(backup -> backup.url(url)))
             .start()) {
       endpoint = server.endpoint();
+      // A new member starts only if it can read its backup, so the backup breaks afterwards.
+      Path broken = folder.resolve("broken");
+      Files.createSymbolicLink(broken, Files.createFile(folder.resolve("file")));
+      Files.move(broken, share, StandardCopyOption.ATOMIC_MOVE);
       List.of("user add root:secret", "user grant-role root root", "auth enable")
           .forEach(this::run);
       await(
